@@ -26,8 +26,7 @@ both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 
 
 @both
-async def test_answers_come_to_their_requests_in_order(transport: Transport) -> None:
-    """A hundred at once, each with its own answer; the far end knows who asks."""
+async def test_responses_match_their_requests_in_order(transport: Transport) -> None:
     async with ends(transport) as pair:
         for number in range(1, 101):
             pair.ask(number)
@@ -37,10 +36,9 @@ async def test_answers_come_to_their_requests_in_order(transport: Transport) -> 
 
 
 @both
-async def test_answers_keep_request_order_whatever_finishes_first(
+async def test_responses_keep_request_order_when_completed_out_of_order(
     transport: Transport,
 ) -> None:
-    """A later answer waits for the earlier one, as on a connection."""
     async with ends(transport) as pair:
         pair.answerer.holding = True
         for number in (1, 2, 3):
@@ -55,7 +53,7 @@ async def test_answers_keep_request_order_whatever_finishes_first(
 
 
 @both
-async def test_answer_never_comes_inside_the_request(transport: Transport) -> None:
+async def test_response_is_never_delivered_synchronously(transport: Transport) -> None:
     """A response never arrives during the call, so the caller can update its state first."""
     async with ends(transport) as pair:
         assert not pair.ask(1).done
@@ -63,7 +61,7 @@ async def test_answer_never_comes_inside_the_request(transport: Transport) -> No
 
 
 @both
-async def test_timeout_fails_all_that_is_outstanding(transport: Transport) -> None:
+async def test_timeout_fails_all_in_flight_requests(transport: Transport) -> None:
     """The requests behind a timed-out one fail with it, and the next request succeeds."""
     async with ends(transport, timeout_ms=40) as pair:
         pair.answerer.holding = True
@@ -76,8 +74,9 @@ async def test_timeout_fails_all_that_is_outstanding(transport: Transport) -> No
 
 
 @both
-async def test_no_timeout_for_what_is_answered(transport: Transport) -> None:
-    """An answered request's deadline says nothing about the one behind it."""
+async def test_completed_requests_deadline_does_not_time_out_later_requests(
+    transport: Transport,
+) -> None:
     async with ends(transport, timeout_ms=60) as pair:
         for number in range(1, 9):
             pair.ask(number)
@@ -86,10 +85,9 @@ async def test_no_timeout_for_what_is_answered(transport: Transport) -> None:
 
 
 @both
-async def test_answer_from_before_a_reset_is_not_taken_for_a_new_one(
+async def test_response_from_before_a_channel_reset_is_discarded(
     transport: Transport,
 ) -> None:
-    """Each request fails or is answered once, by what was answered to it."""
     async with ends(transport) as pair:
         pair.answerer.holding = True
         pair.ask(1)
@@ -105,8 +103,9 @@ async def test_answer_from_before_a_reset_is_not_taken_for_a_new_one(
 
 
 @both
-async def test_unknown_broker_refuses_until_it_is_there(transport: Transport) -> None:
-    """Refused at once, not by a timeout; registered later, it answers."""
+async def test_requests_to_an_unregistered_broker_fail_until_it_registers(
+    transport: Transport,
+) -> None:
     async with ends(transport, registered=False) as pair:
         pair.ask(1)
         pair.ask(2)
@@ -121,8 +120,7 @@ async def test_unknown_broker_refuses_until_it_is_there(transport: Transport) ->
 
 
 @both
-async def test_closed_channel_takes_nothing_more(transport: Transport) -> None:
-    """Closing fails the outstanding requests, and later requests fail immediately."""
+async def test_closed_channel_fails_pending_and_new_requests(transport: Transport) -> None:
     async with ends(transport) as pair:
         pair.answerer.holding = True
         pair.ask(1)
@@ -134,10 +132,9 @@ async def test_closed_channel_takes_nothing_more(transport: Transport) -> None:
 
 
 @both
-async def test_cut_holds_requests_and_heal_delivers_them_in_order(
+async def test_network_partition_holds_requests_and_healing_delivers_them_in_order(
     transport: Transport,
 ) -> None:
-    """Nothing arrives during the cut; everything after it, as if nothing had been."""
     async with ends(transport) as pair:
         pair.ask(1)
         await pair.until(1)
@@ -151,8 +148,7 @@ async def test_cut_holds_requests_and_heal_delivers_them_in_order(
 
 
 @both
-async def test_oneway_cut_of_the_way_back_holds_answers(transport: Transport) -> None:
-    """The request is carried out, and nobody hears of it until the heal."""
+async def test_one_way_partition_holds_responses_until_healed(transport: Transport) -> None:
     async with ends(transport) as pair:
         pair.network.links.partition([2], [1], oneway=True)
         pair.ask(1)
@@ -164,10 +160,9 @@ async def test_oneway_cut_of_the_way_back_holds_answers(transport: Transport) ->
 
 
 @both
-async def test_request_given_up_during_a_cut_is_not_sent_by_the_heal(
+async def test_request_abandoned_during_a_partition_is_not_sent_after_healing(
     transport: Transport,
 ) -> None:
-    """Its connection is gone; only what was asked since is carried out."""
     async with ends(transport, timeout_ms=300) as pair:
         pair.ask(1)
         await pair.until(1)
@@ -182,8 +177,7 @@ async def test_request_given_up_during_a_cut_is_not_sent_by_the_heal(
 
 
 @both
-async def test_latency_counts_both_ways(transport: Transport) -> None:
-    """A round trip takes at least twice the latency of the link."""
+async def test_round_trip_takes_twice_the_link_latency(transport: Transport) -> None:
     async with ends(transport) as pair:
         pair.network.links.set_link(SetLink((1,), (2,), latency=0.02))
         loop = asyncio.get_running_loop()
@@ -194,7 +188,7 @@ async def test_latency_counts_both_ways(transport: Transport) -> None:
 
 
 @both
-async def test_who_hears_of_a_failure_may_ask_again_at_once(transport: Transport) -> None:
+async def test_request_can_be_retried_from_its_failure_callback(transport: Transport) -> None:
     """A request from inside the failure belongs to the next connection."""
     async with ends(transport) as pair:
         pair.answerer.holding = True
@@ -213,10 +207,9 @@ async def test_who_hears_of_a_failure_may_ask_again_at_once(transport: Transport
 
 
 @both
-async def test_one_timer_watches_whoever_asks_again_at_each_timeout(
+async def test_retrying_from_a_timeout_callback_does_not_multiply_timers(
     transport: Transport,
 ) -> None:
-    """A request from inside a timeout must not be watched twice, then four times, ..."""
     async with ends(transport, timeout_ms=10) as pair:
         pair.answerer.holding = True
         loop = asyncio.get_running_loop()
@@ -250,7 +243,7 @@ async def test_one_timer_watches_whoever_asks_again_at_each_timeout(
 
 
 class Watched:
-    """A loop whose `call_at` somebody else looks at."""
+    """A loop whose `call_at` is replaced."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, call_at: Any) -> None:
         self._real_loop = loop
@@ -260,10 +253,9 @@ class Watched:
         return getattr(self._real_loop, name)
 
 
-async def test_connection_that_is_lost_before_we_have_it_fails_at_once(
+async def test_connection_lost_while_connecting_fails_the_request_immediately(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Its `connection_lost` came too early to be heard, and no timeout is waited for."""
     async with ends("tcp", timeout_ms=60_000) as pair:
         loop = asyncio.get_running_loop()
         connect = loop.create_connection
@@ -297,10 +289,9 @@ async def test_broker_reaches_itself_without_a_socket(transport: Transport) -> N
 
 
 @both
-async def test_handler_that_closes_the_connection_fails_what_waits_on_it(
+async def test_handler_closing_the_connection_fails_pending_requests(
     transport: Transport,
 ) -> None:
-    """Nobody is left without an answer, and the next request connects anew."""
     async with ends(transport) as pair:
         pair.ask(1)
         await pair.until(1)
@@ -312,8 +303,7 @@ async def test_handler_that_closes_the_connection_fails_what_waits_on_it(
         await pair.until(1, "ChannelClosed", "ChannelClosed", 4)
 
 
-async def test_refusal_of_a_handler_is_an_error_of_the_object_channel() -> None:
-    """In one process a KafkaError arrives as itself."""
+async def test_memory_channel_propagates_a_handlers_kafka_error() -> None:
     async with ends("memory") as pair:
         pair.answerer.holding = True
         answer = pair.ask(1)
@@ -324,8 +314,7 @@ async def test_refusal_of_a_handler_is_an_error_of_the_object_channel() -> None:
             answer.result()
 
 
-async def test_connection_closed_by_the_far_end_fails_what_waits_on_it() -> None:
-    """Pending requests fail when the peer closes, and the next request reconnects."""
+async def test_peer_close_fails_pending_requests_and_the_next_one_reconnects() -> None:
     async with ends("tcp") as pair:
         pair.answerer.holding = True
         pair.ask(1)
@@ -342,8 +331,8 @@ async def test_connection_closed_by_the_far_end_fails_what_waits_on_it() -> None
         await again.stop()
 
 
-async def test_request_fails_on_a_connection_that_is_about_to_be_lost() -> None:
-    """The end of the stream was read, and we are told of it in a later turn."""
+async def test_request_on_a_closing_connection_fails_cleanly() -> None:
+    """asyncio calls `connection_lost` only in a later turn of the loop."""
     async with ends("tcp", timeout_ms=60_000) as pair:
         pair.ask(1)
         await pair.until(1)
@@ -374,7 +363,7 @@ async def test_request_fails_on_a_connection_that_is_about_to_be_lost() -> None:
     ],
     ids=["empty", "negative", "huge", "shorter than its number", "of nobody", "malformed"],
 )
-async def test_malformed_answer_closes_the_connection(answer: bytes) -> None:
+async def test_malformed_response_closes_the_connection(answer: bytes) -> None:
     """A malformed response fails the requests immediately, without waiting for a timeout."""
 
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

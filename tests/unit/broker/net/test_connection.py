@@ -1,4 +1,4 @@
-"""One accepted socket: frames cut anywhere, answers in order, one write for what one read caused."""
+"""A client connection: framing, response order, write batching and backpressure."""
 
 from __future__ import annotations
 
@@ -102,10 +102,9 @@ def framed(*bodies: bytes) -> bytes:
     bodies=st.lists(st.binary(min_size=1, max_size=60), min_size=1, max_size=8),
     cuts=st.lists(st.integers(0, 500), max_size=12),
 )
-def test_frames_are_the_same_however_their_bytes_are_cut(
+def test_frames_are_reassembled_however_reads_split_them(
     bodies: list[bytes], cuts: list[int]
 ) -> None:
-    """A read may end anywhere: inside a length, inside a body, behind several frames."""
     data = framed(*bodies)
     ends = sorted({min(cut, len(data)) for cut in cuts} | {0, len(data)})
     peer = Peer()
@@ -118,8 +117,7 @@ def test_frames_are_the_same_however_their_bytes_are_cut(
     "size", [SCRATCH_BYTES // 4 - 5, SCRATCH_BYTES // 4, SCRATCH_BYTES, FRAME_BYTES_MAX]
 )
 @pytest.mark.parametrize("chunk", [1_000, 4_099, 200_000])
-def test_large_frames_are_whole_between_small_ones(size: int, chunk: int) -> None:
-    """The frame before and the frame behind are not disturbed."""
+def test_large_frame_between_small_ones_arrives_intact(size: int, chunk: int) -> None:
     large = bytes(range(256)) * (size // 256) + b"x" * (size % 256)
     data = framed(b"before", large, b"behind")
     peer = Peer()
@@ -128,8 +126,7 @@ def test_large_frames_are_whole_between_small_ones(size: int, chunk: int) -> Non
     assert peer.got() == [b"before", large, b"behind"]
 
 
-def test_large_frame_is_received_in_place() -> None:
-    """The bytes are read into the memory the handler gets: no copy of a megabyte."""
+def test_large_frame_is_received_without_copying() -> None:
     peer = Peer()
     peer.send(framed(b"x" * 500_000)[:1_000])
     place = peer.connection.get_buffer(-1)
@@ -149,16 +146,14 @@ def test_frames_do_not_share_memory() -> None:
 
 
 @pytest.mark.parametrize("length", [0, -1, -(2**31), FRAME_BYTES_MAX + 1, 2**31 - 1])
-def test_length_out_of_bounds_closes_the_connection(length: int) -> None:
-    """Nothing of it is handed on, nor of what follows it."""
+def test_invalid_frame_length_closes_the_connection(length: int) -> None:
     peer = Peer()
     peer.send(framed(b"good") + length.to_bytes(4, signed=True) + framed(b"bad"))
     assert peer.got() == [b"good"]
     assert peer.transport.calls == ["close"]
 
 
-def test_frames_behind_a_refused_one_are_not_handled() -> None:
-    """A handler that closes the connection hears nothing more from it."""
+def test_frames_after_a_handler_closes_the_connection_are_ignored() -> None:
     peer = Peer()
 
     def refuse(frame: memoryview, connection: Connection, slot: Slot) -> None:
@@ -175,8 +170,7 @@ def test_frames_behind_a_refused_one_are_not_handled() -> None:
 
 
 @given(st.permutations(range(6)))
-def test_answers_leave_in_request_order(order: list[int]) -> None:
-    """Whatever order the handlers finish in (W1)."""
+def test_responses_are_sent_in_request_order(order: list[int]) -> None:
     peer = Peer()
     peer.send(framed(*(b"%d" % n for n in range(6))))
     for number in order:
@@ -185,15 +179,13 @@ def test_answers_leave_in_request_order(order: list[int]) -> None:
     assert b"".join(peer.transport.writes) == b"".join(b"answer%d;" % n for n in range(6))
 
 
-def test_what_one_read_caused_leaves_in_one_write() -> None:
-    """Ten requests in one segment, answered at once, are ten answers in one segment."""
+def test_responses_to_one_socket_read_share_one_write() -> None:
     peer = Peer(answer_at_once=True)
     peer.send(framed(*(b"%d" % n for n in range(10))))
     assert peer.transport.writes == [b"0123456789"]
 
 
-def test_what_one_turn_caused_leaves_in_one_write() -> None:
-    """Answers that come true together later leave together, at the end of that turn."""
+def test_responses_completed_in_one_loop_turn_share_one_write() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b", b"c"))
     for slot in reversed(peer.slots):
@@ -203,8 +195,7 @@ def test_what_one_turn_caused_leaves_in_one_write() -> None:
     assert peer.transport.writes == [b"xxx"]
 
 
-def test_later_answer_waits_for_the_earlier_one() -> None:
-    """Nothing is written while the first request is unanswered."""
+def test_later_response_waits_for_the_earlier_one() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b"))
     peer.slots[1].answer([b"second"])
@@ -215,8 +206,8 @@ def test_later_answer_waits_for_the_earlier_one() -> None:
     assert peer.transport.writes == [b"firstsecond"]
 
 
-def test_request_without_answer_holds_nobody_up() -> None:
-    """acks=0 takes its place in the order and writes nothing."""
+def test_request_without_a_response_does_not_block_later_responses() -> None:
+    """A Produce with acks=0 has no response."""
     peer = Peer()
     peer.send(framed(b"silent", b"loud"))
     peer.slots[1].answer([b"answer"])
@@ -229,8 +220,7 @@ def test_request_without_answer_holds_nobody_up() -> None:
     assert len(peer.transport.writes) == 1
 
 
-def test_answer_to_a_closed_connection_is_dropped() -> None:
-    """A response that completes after the peer has disconnected is silently dropped."""
+def test_response_on_a_closed_connection_is_dropped() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b"))
     peer.slots[0].answer([b"x"])
@@ -253,7 +243,7 @@ def test_reading_pauses_while_the_peer_does_not_read() -> None:
     assert peer.transport.calls == ["pause", "resume"]
 
 
-def test_reading_pauses_while_too_many_answers_are_owed() -> None:
+def test_reading_pauses_while_too_many_responses_are_pending() -> None:
     """PENDING_MAX unanswered requests stop reading; the first answer resumes it."""
     peer = Peer()
     peer.send(framed(b"x") * (PENDING_MAX - 1))
@@ -266,8 +256,7 @@ def test_reading_pauses_while_too_many_answers_are_owed() -> None:
     assert peer.transport.calls == ["pause", "resume"]
 
 
-def test_both_reasons_must_be_gone_before_reading_resumes() -> None:
-    """Answers that are ready do not help where the peer does not take them."""
+def test_reading_resumes_only_after_pending_responses_and_write_buffer_drain() -> None:
     peer = Peer()
     peer.connection.pause_writing()
     peer.send(framed(b"x") * PENDING_MAX)
@@ -280,8 +269,7 @@ def test_both_reasons_must_be_gone_before_reading_resumes() -> None:
     assert peer.transport.calls == ["pause", "resume"]
 
 
-def test_answers_are_not_written_to_who_does_not_read() -> None:
-    """A peer that asks for much and takes nothing holds what one write may be, and no more."""
+def test_responses_are_held_back_while_the_peer_does_not_read() -> None:
     peer = Peer()
     peer.send(framed(b"x") * 8)
     transport = peer.transport
@@ -305,8 +293,8 @@ def test_answers_are_not_written_to_who_does_not_read() -> None:
     assert sum(len(each) for each in transport.writes) == 8 * full
 
 
-def test_answers_to_who_is_about_to_be_lost_are_dropped() -> None:
-    """The end of the stream was read, and we are told of it in a later turn."""
+def test_responses_on_a_closing_connection_are_dropped() -> None:
+    """asyncio calls `connection_lost` only in a later turn of the loop."""
     peer = Peer()
     peer.send(framed(b"a", b"b"))
     peer.transport.closing = True
@@ -348,7 +336,7 @@ def test_muted_connection_stops_reading_when_its_buffer_is_full() -> None:
     assert peer.transport.calls == ["pause", "resume"]
 
 
-def test_delayed_request_waits_for_the_end_of_the_mute() -> None:
+def test_delayed_request_waits_until_the_connection_is_unmuted() -> None:
     """A slow link may deliver it while another request is under way."""
     peer = Peer()
     order: list[str] = []
@@ -362,8 +350,7 @@ def test_delayed_request_waits_for_the_end_of_the_mute() -> None:
     assert order == ["first", "second", "third"]
 
 
-def test_lost_response_lets_earlier_ones_leave_first() -> None:
-    """The connection closes in the place of the lost response."""
+def test_dropped_response_closes_the_connection_after_earlier_responses() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b", b"c"))
     first, lost, last = peer.slots

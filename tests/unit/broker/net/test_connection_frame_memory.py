@@ -10,8 +10,7 @@ from minikafka.broker.net.connection import MAPPED_BYTES_MIN, new_memory
 
 
 @pytest.mark.parametrize("size", [5, MAPPED_BYTES_MIN - 1, MAPPED_BYTES_MIN, 1_000_001])
-def test_memory_is_writable_and_has_the_size(size: int) -> None:
-    """A part of it keeps all of it, as the log does with a batch."""
+def test_frame_buffer_is_writable_and_has_the_requested_size(size: int) -> None:
     memory = new_memory(size)
     assert (memory.nbytes, memory.readonly, memory.itemsize) == (size, False, 1)
     memory[-3:] = b"end"
@@ -20,7 +19,7 @@ def test_memory_is_writable_and_has_the_size(size: int) -> None:
     assert part == b"end"
 
 
-def test_large_frame_has_memory_if_the_kernel_maps_none(
+def test_large_frame_buffer_falls_back_to_bytearray_if_mmap_fails(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Its limit of mappings is no reason to close a connection."""

@@ -33,7 +33,7 @@ class Wire:
         self.got.append((source, target, number))
 
 
-def test_unnamed_link_is_perfect() -> None:
+def test_default_link_delivers_in_order_without_delay() -> None:
     """Messages arrive in order in the next step, never during the call that sends them."""
     wire = Wire()
     wire.send(1, 2)
@@ -43,8 +43,7 @@ def test_unnamed_link_is_perfect() -> None:
     assert wire.numbers() == [1, 2]
 
 
-def test_cut_holds_and_heal_lets_go_in_order() -> None:
-    """Nothing is lost and nothing overtakes."""
+def test_partition_holds_messages_and_healing_delivers_them_in_order() -> None:
     wire = Wire()
     wire.links.partition([1], [2])
     for _ in range(3):
@@ -57,8 +56,7 @@ def test_cut_holds_and_heal_lets_go_in_order() -> None:
     assert wire.numbers() == [1, 2, 3, 4]
 
 
-def test_cut_concerns_the_named_links_both_ways() -> None:
-    """Others are not disturbed."""
+def test_partition_blocks_only_the_named_links_in_both_directions() -> None:
     wire = Wire()
     wire.links.partition([1], [2, "client"])
     for pair in ((1, 2), (2, 1), (1, "client"), ("client", 1), (1, 3), (2, 3), (2, "client")):
@@ -70,8 +68,7 @@ def test_cut_concerns_the_named_links_both_ways() -> None:
     assert not wire.links.is_cut(1, 3)
 
 
-def test_oneway_cut_leaves_the_way_back() -> None:
-    """The one cannot be heard, but hears."""
+def test_one_way_partition_leaves_the_reverse_direction_open() -> None:
     wire = Wire()
     wire.links.partition([1], [2], oneway=True)
     wire.send(1, 2)
@@ -92,8 +89,7 @@ def test_latency_delays_each_way() -> None:
     assert (wire.numbers(1, 2), wire.numbers(2, 1)) == ([1], [2])
 
 
-def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
-    """Messages arrive in the order of sending, even if the latency falls between them."""
+def test_lowering_latency_does_not_reorder_messages() -> None:
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), latency=0.1))
     wire.send(1, 2)
@@ -103,8 +99,7 @@ def test_shorter_latency_does_not_let_later_ones_overtake() -> None:
     assert wire.numbers() == [1, 2]
 
 
-def test_cut_catches_what_is_on_its_way() -> None:
-    """A message that is in flight when the link is cut is held like the later ones."""
+def test_partition_holds_messages_already_in_flight() -> None:
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), latency=0.1))
     wire.send(1, 2)
@@ -118,8 +113,7 @@ def test_cut_catches_what_is_on_its_way() -> None:
     assert wire.numbers() == [1, 2]
 
 
-def test_heal_ends_latency() -> None:
-    """After a heal all links are perfect again."""
+def test_healing_removes_link_latency() -> None:
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), latency=5))
     wire.links.heal()
@@ -128,8 +122,7 @@ def test_heal_ends_latency() -> None:
     assert wire.numbers() == [1]
 
 
-def test_bandwidth_sends_one_after_the_other() -> None:
-    """The latency comes on top, and the other direction has a bandwidth of its own."""
+def test_bandwidth_limit_queues_messages_per_direction() -> None:
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), latency=0.05, bandwidth=1000))
     for ends in ((1, 2), (1, 2), (2, 1)):
@@ -142,7 +135,7 @@ def test_bandwidth_sends_one_after_the_other() -> None:
     assert wire.numbers() == [1, 2]
 
 
-def test_heal_sends_what_waits_for_the_bandwidth() -> None:
+def test_healing_delivers_messages_queued_by_the_bandwidth_limit() -> None:
     """The timers of the slow link then deliver nothing ahead of its time."""
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), bandwidth=1))
@@ -199,7 +192,7 @@ def test_order_is_kept_whatever_is_done_to_a_link(steps: list[tuple[object, ...]
     assert wire.numbers() == list(range(1, wire.sent + 1))
 
 
-def test_frozen_host_neither_hears_nor_is_heard_until_it_is_thawed() -> None:
+def test_frozen_host_neither_sends_nor_receives_until_thawed() -> None:
     """A freeze also holds messages in flight, and all arrive in order after the thaw."""
     wire = Wire()
     wire.send(1, 2)
@@ -218,8 +211,7 @@ def test_frozen_host_neither_hears_nor_is_heard_until_it_is_thawed() -> None:
     assert (wire.numbers(1, 2), wire.numbers(2, 1), wire.numbers(2, 2)) == ([1, 2, 6], [3], [4])
 
 
-def test_cut_outlasts_a_thaw() -> None:
-    """Standing still and being cut off are two things, taken back one by one."""
+def test_network_partition_persists_after_a_host_is_thawed() -> None:
     wire = Wire()
     wire.links.partition([1], [2])
     wire.links.freeze(2)

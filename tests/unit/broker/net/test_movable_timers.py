@@ -1,4 +1,4 @@
-"""Timers that come nearer when the clock is advanced."""
+"""Timers that fire earlier when the clock is advanced."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class _Loop(ManualLoop):
         return super().call_at(when, context.run, callback, *args)
 
 
-def test_advance_brings_all_timers_nearer() -> None:
+def test_advancing_the_clock_makes_all_timers_fire_earlier() -> None:
     """Those that are due keep their order; the others wait for the rest of their time."""
     loop = _Loop()
     timers = MovableTimers(loop)  # type: ignore[arg-type]
@@ -36,8 +36,7 @@ def test_advance_brings_all_timers_nearer() -> None:
     assert called == [2, 3, 1]
 
 
-def test_cancelled_timer_stays_cancelled() -> None:
-    """An advance does not set it again."""
+def test_clock_advance_does_not_revive_a_cancelled_timer() -> None:
     loop = _Loop()
     timers = MovableTimers(loop)  # type: ignore[arg-type]
     called: list[int] = []
@@ -60,7 +59,7 @@ async def test_timer_keeps_its_context_if_it_is_moved() -> None:
     assert await over == "there"
 
 
-async def test_timer_that_has_fired_is_freed_without_a_collection() -> None:
+async def test_fired_timer_is_freed_without_garbage_collection() -> None:
     """Brokers and simulated runs collect rarely."""
     fired = asyncio.Event()
     MovableTimers(asyncio.get_running_loop()).call_later(0, fired.set)

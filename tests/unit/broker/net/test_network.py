@@ -1,4 +1,4 @@
-"""The network of one cluster: which way a channel goes, and what is said about links."""
+"""The network of a cluster: channel types, addresses and link faults."""
 
 from __future__ import annotations
 
@@ -24,10 +24,9 @@ from tests.unit.broker.net.answerers import VERSION, ends
         ("tcp", 1, MemoryChannel),
     ],
 )
-async def test_channel_goes_by_the_transport_but_to_oneself_by_memory(
+async def test_channel_uses_the_configured_transport_except_to_the_broker_itself(
     transport: str, target: int, kind: type
 ) -> None:
-    """A broker needs no socket to reach itself."""
     network = Network(asyncio.get_running_loop(), transport)  # type: ignore[arg-type]
     channel = network.channel(1, target, 100)
     assert type(channel) is kind
@@ -37,8 +36,9 @@ async def test_channel_goes_by_the_transport_but_to_oneself_by_memory(
 
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
 @pytest.mark.realtime
-async def test_broker_that_is_forgotten_is_refused(transport: str) -> None:
-    """An unregistered broker is unreachable until it is registered again."""
+async def test_unregistered_broker_is_unreachable_until_it_registers_again(
+    transport: str,
+) -> None:
     async with ends(transport) as pair:  # type: ignore[arg-type]
         pair.ask(1)
         await pair.until(1)
@@ -52,13 +52,12 @@ async def test_broker_that_is_forgotten_is_refused(transport: str) -> None:
         await pair.until(1, ChannelClosed.__name__, 2)
 
 
-async def test_forgetting_who_was_never_there_is_nothing() -> None:
+async def test_unregistering_an_unknown_broker_is_harmless() -> None:
     """A node that failed to start is stopped like any other."""
     Network(asyncio.get_running_loop()).unregister(7)
 
 
-async def test_links_are_cut_and_healed_through_it() -> None:
-    """One way or both, and all of them whole again with one word."""
+async def test_network_links_can_be_partitioned_and_healed() -> None:
     network = Network(asyncio.get_running_loop())
     cut = network.links.is_cut
     network.links.partition([1], [2], oneway=True)
@@ -84,8 +83,7 @@ async def test_latency_delays_both_ways() -> None:
         assert pair.answers == [1, 2]
 
 
-async def test_address_is_learnt_where_nobody_has_given_one() -> None:
-    """From metadata: the newest registration counts; what was registered here comes first."""
+async def test_broker_address_comes_from_the_newest_registration_unless_configured() -> None:
     network = Network(asyncio.get_running_loop(), "tcp", {1: ("given", 1)})
     network.learn(1, 9, "told", 2)
     network.learn(2, 9, "new", 3)

@@ -1,4 +1,4 @@
-"""The listener: who is connected, and that nobody is left."""
+"""The socket server: accepting connections, and closing all of them on stop."""
 
 from __future__ import annotations
 
@@ -54,8 +54,7 @@ async def test_frames_are_answered_over_a_socket() -> None:
     await server.stop()
 
 
-async def test_closed_listener_has_its_port_and_opens_once_or_not_at_all() -> None:
-    """A port that somebody else listens on by then is an error each time it is asked for."""
+async def test_bound_listener_accepts_only_after_open_and_fails_if_the_port_is_taken() -> None:
     turns = Turns(asyncio.get_running_loop())
     first, second = Server(Echo(), 100, turns), Server(Echo(), 100, turns)
     await first.start(HOST, 0, accept_now=False)
@@ -83,8 +82,7 @@ class Coming(asyncio.Transport):
         self.closed = True
 
 
-async def test_connection_that_is_only_coming_is_closed_by_a_stop() -> None:
-    """Accepted before it or while it happens, and made after it: none is waited for for ever."""
+async def test_stop_closes_connections_that_are_still_being_accepted() -> None:
     server = await listening(Echo())
     listener = server._server
     assert listener is not None
@@ -138,7 +136,6 @@ async def test_lost_connections_are_forgotten() -> None:
 
 
 async def test_oversized_frame_closes_its_connection_only() -> None:
-    """Others go on."""
     server = await listening(Echo(), frame_bytes_max=3)
     good_reader, good = await asyncio.open_connection(HOST, server.port)
     bad_reader, bad = await asyncio.open_connection(HOST, server.port)
@@ -161,8 +158,7 @@ async def test_taken_port_is_an_error_and_stop_is_harmless() -> None:
     await server.stop()
 
 
-async def test_held_server_takes_connections_and_says_nothing() -> None:
-    """Old and new ones alike; released, it answers all that has come, in order."""
+async def test_paused_server_accepts_connections_and_responds_after_release() -> None:
     server = await listening(Echo())
     reader, writer = await asyncio.open_connection(HOST, server.port)
     writer.write(b"\0\0\0\x01a")
@@ -184,8 +180,8 @@ async def test_held_server_takes_connections_and_says_nothing() -> None:
 
 
 @pytest.mark.parametrize("held", [False, True])
-async def test_reset_is_heard_by_the_client_at_once(held: bool) -> None:
-    """As from the kernel of a process that died, and nobody is left."""
+async def test_stop_with_reset_gives_clients_a_connection_reset(held: bool) -> None:
+    """This imitates a process that was killed."""
     server = await listening(Echo())
     reader, writer = await asyncio.open_connection(HOST, server.port)
     writer.write(b"\0\0\0\x01a")
@@ -202,8 +198,7 @@ async def test_reset_is_heard_by_the_client_at_once(held: bool) -> None:
 
 
 @pytest.mark.parametrize("reset", [True, False])
-async def test_connection_accepted_as_the_server_stops_is_not_forgotten(reset: bool) -> None:
-    """Whatever turn of the loop it came in, its client hears of the end."""
+async def test_connection_racing_with_server_stop_is_closed(reset: bool) -> None:
     for turns in range(6):
         server = await listening(Echo())
         client = asyncio.create_task(asyncio.open_connection(HOST, server.port))
@@ -228,7 +223,7 @@ async def test_connection_accepted_as_the_server_stops_is_not_forgotten(reset: b
         (b"\x00\x00\x00\x65", r"it sent a request of 101 bytes; the limit is .*=100"),
     ],
 )
-async def test_mistake_of_a_client_is_reported_once(
+async def test_repeated_client_protocol_error_is_logged_once(
     sent: bytes, reason: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A monitor that asks every second must not fill the log."""
@@ -262,7 +257,7 @@ async def test_stop_does_not_wait_for_a_client_that_does_not_read() -> None:
     writer.transport.abort()
 
 
-async def test_lack_of_descriptors_is_reported_once(
+async def test_file_descriptor_exhaustion_is_logged_once(
     caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """asyncio tries again every second; other errors keep their traceback."""
@@ -279,7 +274,7 @@ async def test_lack_of_descriptors_is_reported_once(
     ]
 
 
-async def test_stop_needs_neither_readers_nor_socket_options(
+async def test_stop_works_if_remove_reader_and_setsockopt_fail(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The loop of Windows has no readers, and macOS refuses SO_LINGER after a reset."""

@@ -31,8 +31,7 @@ class Batches:
         slot.answer([b"head", *[memoryview(BATCH)] * BATCHES, b"", b"tail"])
 
 
-async def test_large_response_waits_in_the_log_for_a_slow_client() -> None:
-    """asyncio holds a small piece of it, and a later response comes after it."""
+async def test_large_response_to_a_slow_client_is_not_copied_into_the_write_buffer() -> None:
     batches = Batches()
     server = Server(batches, 100, Turns(asyncio.get_running_loop()))
     await server.start(HOST, 0)
@@ -51,7 +50,7 @@ async def test_large_response_waits_in_the_log_for_a_slow_client() -> None:
     await server.stop()
 
 
-async def test_closing_connection_sends_the_rest_first() -> None:
+async def test_closing_a_connection_finishes_the_current_response() -> None:
     """A broker that stops does not cut a response that the client is reading."""
     batches = Batches()
     server = Server(batches, 100, Turns(asyncio.get_running_loop()))

@@ -17,8 +17,7 @@ def steady() -> tuple[ManualLoop, SteadyTime]:
     return loop, SteadyTime(loop.as_loop)
 
 
-def test_pause_of_the_loop_counts_as_one_step() -> None:
-    """Ten seconds in which nothing ran are a step, however long the next timer would wait."""
+def test_event_loop_stall_advances_cluster_time_by_only_one_step() -> None:
     loop, time = steady()
     began = time.time()
     called: list[float] = []
@@ -29,8 +28,7 @@ def test_pause_of_the_loop_counts_as_one_step() -> None:
     assert time.time() - began == pytest.approx(STEP_S)
 
 
-def test_requests_do_not_move_the_time_while_no_timer_can_run() -> None:
-    """A busy loop is like a pause: timers that are due have to run first."""
+def test_busy_event_loop_does_not_advance_cluster_time_past_due_timers() -> None:
     loop, time = steady()
     began = time.time()
     called: list[float] = []
@@ -44,7 +42,7 @@ def test_requests_do_not_move_the_time_while_no_timer_can_run() -> None:
     assert called == [pytest.approx(0.5, abs=TICK_S)]
 
 
-def test_time_of_a_running_loop_counts_in_full() -> None:
+def test_cluster_time_follows_the_clock_while_the_loop_runs() -> None:
     """A tick reads the clock often enough, also if the only timer is far away."""
     loop, time = steady()
     began = time.time()
@@ -78,8 +76,7 @@ def test_cancelled_timer_is_not_called_and_leaves_no_tick() -> None:
     assert loop.timers == 0
 
 
-def test_cancelled_timers_take_no_memory() -> None:
-    """A deadline that moves often leaves no trail."""
+def test_cancelled_timers_do_not_accumulate() -> None:
     _, time = steady()
     for _ in range(10_000):
         time.call_later(30.0, print).cancel()

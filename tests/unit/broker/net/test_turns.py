@@ -8,7 +8,7 @@ from minikafka.broker.net.turns import STEPS_MAX
 from tests.support.manual_loop import ManualLoop
 
 
-def test_steps_run_in_the_order_they_came_up() -> None:
+def test_scheduled_steps_run_in_fifo_order() -> None:
     """A step that is scheduled by a running step runs after those already queued."""
     loop, seen = ManualLoop(), []
 
@@ -23,8 +23,7 @@ def test_steps_run_in_the_order_they_came_up() -> None:
     assert seen == ["first", "second", "third"]
 
 
-def test_entered_runs_what_it_made_due_before_it_returns() -> None:
-    """The steps that a socket read schedules run in the same turn."""
+def test_outermost_step_runs_the_steps_it_schedules_before_returning() -> None:
     loop, seen = ManualLoop(), []
 
     def step() -> None:
@@ -35,8 +34,7 @@ def test_entered_runs_what_it_made_due_before_it_returns() -> None:
     assert seen == ["read", "caused"]
 
 
-def test_entered_inside_a_step_only_runs() -> None:
-    """Steps never run inside one another; what is due waits for the outer one's end."""
+def test_nested_step_does_not_run_queued_steps() -> None:
     loop, seen = ManualLoop(), []
 
     def outer() -> None:
@@ -48,8 +46,7 @@ def test_entered_inside_a_step_only_runs() -> None:
     assert seen == ["inner", "outer", "due"]
 
 
-def test_sockets_get_their_chance_after_a_bounded_number_of_steps() -> None:
-    """Steps that make steps for ever do not keep the loop; the rest runs in its next turn."""
+def test_steps_yield_to_the_event_loop_after_a_bounded_count() -> None:
     loop = ManualLoop()
     ran = 0
 
@@ -79,8 +76,7 @@ def test_failed_step_does_not_stop_the_others() -> None:
     assert seen == ["next"]
 
 
-def test_what_entered_raises_reaches_its_caller_and_stops_nothing() -> None:
-    """The steps that were due are run all the same."""
+def test_exception_of_an_outermost_step_propagates_and_queued_steps_still_run() -> None:
     loop, seen = ManualLoop(), []
 
     def fail() -> None:

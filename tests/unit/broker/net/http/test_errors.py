@@ -22,22 +22,19 @@ from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
         (ErrorCode.UNKNOWN_SERVER_ERROR, 500),
     ],
 )
-def test_each_error_has_the_status_of_what_can_be_done_about_it(
-    code: ErrorCode, status: int
-) -> None:
+def test_kafka_errors_map_to_http_statuses(code: ErrorCode, status: int) -> None:
     """The status tells a client whether it can retry."""
     assert status_of(code) == status
 
 
-def test_only_a_bug_is_500_and_only_what_may_be_tried_again_is_503() -> None:
-    """Only UNKNOWN_SERVER_ERROR is 500."""
+def test_only_unknown_server_error_is_500_and_only_retriable_errors_are_503() -> None:
     for code in ErrorCode:
         assert (status_of(code) == 500) == (code == ErrorCode.UNKNOWN_SERVER_ERROR)
         if status_of(code) == 503:
             assert code in RETRIABLE or code == ErrorCode.BROKER_NOT_AVAILABLE
 
 
-def test_shape_of_an_error_has_kafkas_name_and_code() -> None:
+def test_error_body_has_the_kafka_error_name_and_code() -> None:
     """An error without a message gets one."""
     shape = error_body(http_error_of(KafkaError(ErrorCode.NOT_ENOUGH_REPLICAS)))
     assert shape == {

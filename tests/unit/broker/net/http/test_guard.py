@@ -25,7 +25,7 @@ def status(
 @pytest.mark.parametrize(
     "host", [OURS, "127.0.0.1", "localhost", "LOCALHOST:1", "[::1]:8080", "192.168.0.7:80"]
 )
-def test_addresses_and_localhost_are_this_server(host: str) -> None:
+def test_host_header_with_an_ip_address_or_localhost_is_accepted(host: str) -> None:
     """An attacker cannot make an IP address resolve to another machine."""
     assert status({"Host": host}) == 200
 
@@ -35,13 +35,12 @@ def test_addresses_and_localhost_are_this_server(host: str) -> None:
     ["evil.example", "localhost.evil.example", "127.0.0.1.evil.example", "", "a@127.0.0.1",
      "127.0.0.1:x", "127.0.0.1/x", "[::1", "localhost:80:80", "127.1:8080x"],
 )  # fmt: skip
-def test_another_name_is_refused_against_dns_rebinding(host: str) -> None:
+def test_unknown_host_header_is_rejected_to_prevent_dns_rebinding(host: str) -> None:
     """An attacker can make any other name resolve to this machine."""
     assert status({"Host": host}) == 403
 
 
-def test_name_that_was_given_is_this_server() -> None:
-    """`hosts` adds names."""
+def test_configured_host_name_is_accepted() -> None:
     assert status({"Host": "kafka.test:80"}, admission=Admission(hosts=("Kafka.test",))) == 200
 
 
@@ -50,13 +49,12 @@ def test_name_that_was_given_is_this_server() -> None:
     ["http://evil.example", "null", "", "http://127.0.0.1:3000", "file://", "http://[",
      f"http://{OURS}.evil.example", "http://localhost:8080"],
 )  # fmt: skip
-def test_page_of_another_origin_is_refused(origin: str) -> None:
+def test_cross_origin_request_is_rejected(origin: str) -> None:
     """An origin includes the port and the host name."""
     assert status({"Host": OURS, "Origin": origin}, method="POST") == 403
 
 
-def test_own_page_is_answered() -> None:
-    """The Origin and Host headers match."""
+def test_same_origin_request_is_accepted() -> None:
     headers = {"Host": OURS, "Origin": f"http://{OURS}", "Sec-Fetch-Site": "same-origin"}
     assert status(headers, method="POST") == 200
 
@@ -71,7 +69,7 @@ def test_own_page_is_answered() -> None:
         ("none", "navigate", "GET", 200),
     ],
 )
-def test_image_of_another_page_is_refused_and_a_link_is_not(
+def test_cross_site_requests_are_rejected_except_get_navigation(
     site: str, mode: str, method: str, want: int
 ) -> None:
     """Browsers send Sec-Fetch-Site if they send no Origin."""
@@ -91,7 +89,7 @@ def test_image_of_another_page_is_refused_and_a_link_is_not(
         ("Bearer s\udcff", 401),
     ],
 )
-def test_token_is_asked_for_where_there_is_one(given: str, want: int) -> None:
+def test_configured_bearer_token_is_required(given: str, want: int) -> None:
     """The whole token must match, and the scheme must be Bearer."""
     headers = {"Host": OURS, "Authorization": given}
     assert status(headers, admission=Admission("s3cret")) == want
@@ -102,6 +100,8 @@ def test_token_is_asked_for_where_there_is_one(given: str, want: int) -> None:
     [("127.0.0.1", True), ("::1", True), ("localhost", True), ("0.0.0.0", False),
      ("", False), ("10.0.0.1", False), ("kafka.test", False)],
 )  # fmt: skip
-def test_loopback_is_what_only_this_machine_reaches(host: str, want: bool) -> None:
+def test_is_loopback_accepts_only_loopback_addresses_and_localhost(
+    host: str, want: bool
+) -> None:
     """0.0.0.0 and "" listen on every interface."""
     assert is_loopback(host) is want

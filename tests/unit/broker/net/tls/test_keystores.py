@@ -28,7 +28,7 @@ def opened(**given: str) -> object:
     return server_context(ListenerConfigs("SSL", (configs,)), "SSL")
 
 
-def test_files_and_texts_in_pem(tmp_path: Path) -> None:
+def test_pem_stores_load_from_files_and_inline_configs(tmp_path: Path) -> None:
     """The value of a config may have lost its line breaks."""
     files = TlsFiles(tmp_path)
     path = files.issue("broker", "localhost")
@@ -42,8 +42,8 @@ def test_files_and_texts_in_pem(tmp_path: Path) -> None:
     )
 
 
-def test_pkcs12(tmp_path: Path) -> None:
-    """As keytool writes it, whatever the name of the file is."""
+def test_pkcs12_store_loads_only_with_the_right_passwords(tmp_path: Path) -> None:
+    """The format is detected from the content, not from the file name."""
     files = TlsFiles(tmp_path)
     pem = Path(files.issue("broker", "localhost")).read_bytes()
     authority = x509.load_pem_x509_certificate(files.ca_file.read_bytes())
@@ -80,7 +80,9 @@ def test_pkcs12(tmp_path: Path) -> None:
         (b"", "cannot open"),
     ],
 )
-def test_stores_that_cannot_be_read(tmp_path: Path, data: bytes | None, message: str) -> None:
+def test_unreadable_keystore_raises_a_config_error(
+    tmp_path: Path, data: bytes | None, message: str
+) -> None:
     """The error names the file or the config."""
     path = tmp_path / "store"
     if data is not None:
@@ -89,8 +91,7 @@ def test_stores_that_cannot_be_read(tmp_path: Path, data: bytes | None, message:
         opened(ssl_keystore_location=str(path))
 
 
-def test_missing_keystore_and_unknown_versions() -> None:
-    """A listener with TLS needs both."""
+def test_missing_keystore_or_unsupported_tls_protocol_is_rejected() -> None:
     with pytest.raises(ConfigError, match="needs a certificate"):
         opened()
     with pytest.raises(ConfigError, match=r"^ssl\.enabled\.protocols must have one of"):
@@ -109,8 +110,9 @@ FORMS: dict[str, Callable[[str], bytes]] = {
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_pem_as_people_paste_it(tmp_path: Path, form: str) -> None:
-    """Each form has the same key and the same certificates."""
+def test_pem_parsing_tolerates_encodings_comments_and_whitespace(
+    tmp_path: Path, form: str
+) -> None:
     files, other = TlsFiles(tmp_path), TlsFiles(tmp_path, "other")
     path = tmp_path / "store"
     configs = ListenerConfigs(
@@ -124,8 +126,8 @@ def test_pem_as_people_paste_it(tmp_path: Path, form: str) -> None:
     assert read_truststore(configs) == trusted
 
 
-def test_damaged_or_ambiguous_stores(tmp_path: Path) -> None:
-    """No certificate is left out in silence."""
+def test_damaged_or_ambiguous_stores_are_rejected(tmp_path: Path) -> None:
+    """A certificate must never be skipped silently."""
     files = TlsFiles(tmp_path)
     key, text = files.issue("broker", "localhost"), files.ca_file.read_text()
     for trusted, cause in (

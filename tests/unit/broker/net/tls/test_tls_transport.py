@@ -56,8 +56,9 @@ def contexts(files: TlsFiles) -> tuple[ssl.SSLContext, ssl.SSLContext]:
 
 
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
-async def test_frames_of_any_size_arrive(tmp_path: Path, version: ssl.TLSVersion) -> None:
-    """Small ones together, a large one in many records, and an end that is no interruption."""
+async def test_frames_of_any_size_arrive_over_tls(
+    tmp_path: Path, version: ssl.TLSVersion
+) -> None:
     theirs, ours = contexts(TlsFiles(tmp_path))
     ours.maximum_version = version
     server = await listening(Echo(theirs))
@@ -73,8 +74,7 @@ async def test_frames_of_any_size_arrive(tmp_path: Path, version: ssl.TLSVersion
     await writer.wait_closed()
 
 
-async def test_client_that_does_not_read_stops_the_server(tmp_path: Path) -> None:
-    """The server continues when the client reads again."""
+async def test_slow_tls_client_receives_all_large_responses(tmp_path: Path) -> None:
     theirs, ours = contexts(TlsFiles(tmp_path))
     server = await listening(Echo(theirs))
     reader, writer = await asyncio.open_connection(HOST, server.port, ssl=ours, limit=1024)
@@ -88,8 +88,7 @@ async def test_client_that_does_not_read_stops_the_server(tmp_path: Path) -> Non
     await server.stop()
 
 
-async def test_certificate_of_a_client_is_known(tmp_path: Path) -> None:
-    """The listener gets it after the handshake."""
+async def test_client_certificate_is_available_after_the_handshake(tmp_path: Path) -> None:
     files = TlsFiles(tmp_path)
     theirs, ours = contexts(files)
     theirs.load_verify_locations(files.ca_file)
@@ -160,8 +159,7 @@ async def test_plaintext_client_is_reported(
     assert "it sent plaintext, and this listener expects TLS" in caplog.text
 
 
-async def test_stop_ends_a_handshake_that_is_under_way(tmp_path: Path) -> None:
-    """A client that has sent half of its first message does not delay the stop."""
+async def test_server_stop_aborts_an_unfinished_tls_handshake(tmp_path: Path) -> None:
     theirs, ours = contexts(TlsFiles(tmp_path))
     server = await listening(Echo(theirs))
     reader, writer = await asyncio.open_connection(HOST, server.port)
