@@ -16,8 +16,7 @@ from minikafka.core.base.addresses import (
     ("host", "text"),
     [("127.0.0.1", "127.0.0.1:9092"), ("kafka", "kafka:9092"), ("::1", "[::1]:9092")],
 )
-def test_address_text(host: str, text: str) -> None:
-    """An IPv6 address is in brackets."""
+def test_address_text_puts_ipv6_hosts_in_brackets(host: str, text: str) -> None:
     assert address_text(host, 9092) == text
 
 
@@ -28,8 +27,7 @@ def test_all_interfaces_are_reachable_as_localhost(host: str) -> None:
     assert reachable_host("::1") == "::1"
 
 
-def test_configs_of_listeners_have_the_real_ports_and_keep_those_for_controllers() -> None:
-    """A listener that clients do not get is not advertised."""
+def test_listener_configs_have_bound_ports_and_keep_controller_listeners() -> None:
     listeners = [
         ClientListener("::1", 9093, "proxy", 29092),
         ClientListener("", 9094, name="INSIDE", is_advertised=False),

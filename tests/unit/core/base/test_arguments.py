@@ -38,8 +38,7 @@ async def error_of(owner: object, name: str, argument: str) -> str:
 
 @pytest.mark.parametrize("cls", [AsyncCluster, Cluster, Client])
 @pytest.mark.realtime
-async def test_every_wrong_argument_is_named(cls: type) -> None:
-    """Numbers, names and functions are checked in all public methods."""
+async def test_type_error_names_the_wrong_argument_in_every_public_method(cls: type) -> None:
     arguments = list(checked_arguments(cls))
     assert len(arguments) > 5
     with Cluster(1) as cluster:
@@ -74,7 +73,7 @@ class Index:
         return 2 + other
 
 
-async def test_right_arguments_pass() -> None:
+async def test_valid_arguments_pass_the_type_check() -> None:
     """None is allowed if the annotation has it; an iterator is not emptied."""
     assert Sample().add(1, 2) == "3 None"
     assert Sample().add(Index(), b=0.5, label="x") == "2.5 x"  # type: ignore[arg-type]
@@ -84,8 +83,7 @@ async def test_right_arguments_pass() -> None:
 
 
 @pytest.mark.parametrize("number", ["3", 1.5, True, None])
-def test_what_is_no_whole_number(number: Any) -> None:
-    """Text, fractions and flags are mistakes."""
+def test_int_argument_rejects_str_float_bool_and_none(number: Any) -> None:
     with pytest.raises(TypeError) as raised:
         Sample().add(number)
     assert str(raised.value) == f"a must be a whole number, not {number!r}"

@@ -17,8 +17,7 @@ from minikafka.core.base.config_own import OWN_KEYS
 _DAY_MS = 24 * 60 * 60 * 1000
 
 
-def test_attributes_are_the_names_of_kafka_with_underscores() -> None:
-    """Every typed attribute of a broker is a config, and every topic config is one of Kafka."""
+def test_config_attributes_are_kafka_names_with_underscores() -> None:
     broker_names = {key.attribute for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())}
     topic_names = {key.attribute for key in TOPIC_KEYS.values() if not key.internal}
     attributes = set(BrokerConfig.__struct_fields__) - {"explicit", "release", "first_release"}
@@ -40,8 +39,7 @@ def test_attributes_are_the_names_of_kafka_with_underscores() -> None:
         ("log_cleanup_policy", ("delete",)),
     ],
 )
-def test_defaults_are_those_of_kafka(attribute: str, value: object) -> None:
-    """Nothing given, everything is as Apache Kafka has it."""
+def test_broker_defaults_match_kafka(attribute: str, value: object) -> None:
     assert getattr(BrokerConfig.parse(1), attribute) == value
 
 
@@ -80,36 +78,35 @@ def test_overrides_are_typed_and_kept_as_text() -> None:
         ({"log.roll.ms": "0"}, "log.roll.ms must be at least 1"),
     ],
 )
-def test_bad_overrides_are_refused_by_name(overrides: dict[str, str], message: str) -> None:
-    """One line says which config is wrong, and why."""
+def test_invalid_override_error_names_the_config(
+    overrides: dict[str, str], message: str
+) -> None:
     with pytest.raises(ConfigError) as raised:
         BrokerConfig.parse(1, overrides)
     assert str(raised.value) == message
 
 
-def test_unknown_names_have_no_effect() -> None:
+def test_unknown_broker_configs_are_ignored() -> None:
     """Plugins and other releases have configs of their own, which Kafka ignores."""
     config = BrokerConfig.parse(1, {"zookeeper.connect": "localhost:2181", "num.partitions": 3})
     assert config.num_partitions == 3
     assert config.explicit["zookeeper.connect"] == "localhost:2181"
 
 
-def test_follower_must_not_wait_longer_than_the_lag_it_may_have() -> None:
+def test_replica_fetch_wait_must_not_exceed_replica_lag_time() -> None:
     """A fetch that waits past replica.lag.time.max.ms would cost an idle follower its ISR."""
     with pytest.raises(ConfigError, match=r"^replica\.fetch\.wait\.max\.ms must not exceed"):
         BrokerConfig.parse(1, {"replica.lag.time.max.ms": 100})
 
 
-def test_other_configs_are_read_by_name() -> None:
-    """Configs without an attribute are there too, typed, given or default."""
+def test_config_without_an_attribute_is_readable_by_name() -> None:
     config = BrokerConfig.parse(1, {"num.io.threads": 3})
     assert config.value("num.io.threads") == 3
     assert config.value("log.cleaner.min.cleanable.ratio") == 0.5
     assert config.text("log.dirs") is None
 
 
-def test_changed_copy_leaves_the_old_config_alone() -> None:
-    """`with_overrides` adds to what was given before, in a new value."""
+def test_with_overrides_does_not_modify_the_original_config() -> None:
     old = BrokerConfig.parse(1, {"num.partitions": 3})
     new = old.with_overrides({"log.retention.ms": 5})
     assert (old.value("log.retention.ms"), new.value("log.retention.ms")) == (None, 5)
@@ -127,8 +124,9 @@ def test_changed_copy_leaves_the_old_config_alone() -> None:
         ({"log.retention.hours": -1}, -1),
     ],
 )
-def test_finest_unit_wins(given: dict[str, int], retention_ms: int) -> None:
-    """log.retention.ms beats minutes beats hours; any negative number means no limit."""
+def test_retention_ms_overrides_minutes_and_hours(
+    given: dict[str, int], retention_ms: int
+) -> None:
     assert LogConfig.resolve(BrokerConfig.parse(1, given)).retention_ms == retention_ms
 
 
@@ -144,8 +142,7 @@ def test_topic_config_beats_broker_config() -> None:
     assert (config.compacted, config.deleted, config.log_append_time) == (True, False, True)
 
 
-def test_tests_can_have_small_segments() -> None:
-    """internal.segment.bytes goes below the least segment.bytes, as in Kafka."""
+def test_internal_segment_bytes_allows_segments_below_the_minimum() -> None:
     broker = BrokerConfig.parse(1)
     assert LogConfig.resolve(broker, {"internal.segment.bytes": "100"}).segment_bytes == 100
     with pytest.raises(ConfigError, match="must be at least 1048576"):
@@ -153,7 +150,6 @@ def test_tests_can_have_small_segments() -> None:
 
 
 def test_unknown_topic_config_is_refused() -> None:
-    """A broker config's name is no topic config."""
     with pytest.raises(ConfigError, match=r"^Unknown topic config name: log\.retention\.ms$"):
         LogConfig.resolve(BrokerConfig.parse(1), {"log.retention.ms": "5"})
 

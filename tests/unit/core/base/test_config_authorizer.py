@@ -32,10 +32,9 @@ STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
         ),
     ],
 )
-def test_configs_are_read_as_in_kafka(
+def test_authorizer_configs_are_parsed_as_in_kafka(
     given: dict[str, str], expected: AuthorizerConfig | None
 ) -> None:
-    """Without a class there is no authorizer, whatever else is set."""
     assert authorizer_config(given) == expected
 
 
@@ -57,6 +56,6 @@ def test_invalid_config_is_refused_before_the_start(
         BrokerConfig.parse(1, given)
 
 
-def test_configs_of_the_authorizer_are_known() -> None:
+def test_authorizer_configs_are_not_reported_as_unknown() -> None:
     """Kafka's brokers do not define them, but a warning would be wrong."""
     assert unknown_configs(["super.users", "allow.everyone.if.no.acl.found"]) == []

@@ -8,8 +8,7 @@ from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_keys import UpdateMode
 
 
-def test_defaults_pass_their_own_rules() -> None:
-    """No default is refused by the rule beside it."""
+def test_broker_defaults_pass_validation() -> None:
     for key in BROKER_KEYS.values():
         if key.default:
             assert key.parse(key.default) == key.default_value(), key.name
@@ -23,6 +22,7 @@ def test_defaults_pass_their_own_rules() -> None:
         ("listeners", UpdateMode.PER_BROKER),
     ],
 )
-def test_update_mode_says_who_may_change_a_config(name: str, mode: UpdateMode) -> None:
-    """Some configs are fixed at start, some belong to one broker, some to all."""
+def test_broker_config_is_read_only_per_broker_or_cluster_wide(
+    name: str, mode: UpdateMode
+) -> None:
     assert BROKER_KEYS[name].mode is mode

@@ -30,24 +30,22 @@ def test_subscription_has_the_defaults_of_kafka() -> None:
         ),
     ],
 )
-def test_bad_request_is_told_from_a_bad_config(
+def test_invalid_subscription_raises_client_metrics_error(
     name: str, overrides: dict[str, str], message: str
 ) -> None:
-    """Kafka has another error code for these."""
+    """Kafka uses a different error code for these than for an invalid config."""
     with pytest.raises(ClientMetricsError) as raised:
         check_client_metrics(name, overrides)
     assert str(raised.value) == message
 
 
 @pytest.mark.parametrize("item", ["client_id", "nope=1", "client_id=[", "client_id=a=b"])
-def test_pattern_that_matches_no_attribute_is_refused(item: str) -> None:
-    """An item is an attribute, an equals sign and a regular expression."""
+def test_malformed_client_match_pattern_is_rejected(item: str) -> None:
     with pytest.raises(ConfigError, match="Illegal client matching pattern"):
         check_client_metrics("s", {"match": item})
 
 
-def test_patterns_are_found_by_attribute() -> None:
-    """Spaces around the equals sign do not count."""
+def test_match_patterns_are_keyed_by_client_attribute() -> None:
     patterns = match_patterns(("client_id = app-.*", "client_source_address=127.0.0.1"))
     assert {name: each.pattern for name, each in patterns.items()} == {
         "client_id": "app-.*",

@@ -25,8 +25,9 @@ BROKER = BrokerConfig.parse(1, {})
         ("max.connections", 0, "Invalid max.connections 0"),
     ],
 )
-def test_change_that_kafka_refuses_is_refused(name: str, value: int | str, reason: str) -> None:
-    """Each value is valid in a new broker's file, or nearly so."""
+def test_dynamic_config_change_outside_its_bounds_is_rejected(
+    name: str, value: int | str, reason: str
+) -> None:
     with pytest.raises(ConfigError, match=r".*") as raised:
         check_reconfiguration(BROKER, BROKER.with_overrides({name: value}))
     assert reason.lower() in str(raised.value).lower()

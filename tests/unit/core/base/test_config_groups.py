@@ -15,8 +15,7 @@ from minikafka.core.base.config_groups import (
 BROKER = BrokerConfig.parse(1, {})
 
 
-def test_defaults_are_those_of_the_broker() -> None:
-    """Where it has any; and Kafka's are the same for both."""
+def test_group_configs_default_to_the_broker_configs() -> None:
     values = resolve_group_config(BROKER, {})
     assert list(values) == list(GROUP_KEYS)
     for name, synonym in GROUP_SYNONYMS.items():
@@ -27,8 +26,7 @@ def test_defaults_are_those_of_the_broker() -> None:
     assert resolve_group_config(longer, {})["consumer.session.timeout.ms"] == 50_000
 
 
-def test_a_groups_own_values_win() -> None:
-    """Within the bounds that the broker sets."""
+def test_group_config_overrides_the_broker_default() -> None:
     own = {
         "consumer.session.timeout.ms": "50000",
         "share.auto.offset.reset": "by_duration:PT1H",
@@ -60,20 +58,18 @@ def test_a_groups_own_values_win() -> None:
         ("errors.deadletterqueue.topic.name", "__x"),
     ],
 )
-def test_what_a_group_may_not_have_is_refused(name: str, value: str) -> None:
-    """Names, types, bounds."""
+def test_invalid_group_config_is_rejected(name: str, value: str) -> None:
     with pytest.raises(ConfigError):
         check_group_config(BROKER, {name: value})
 
 
-def test_session_must_be_longer_than_the_interval() -> None:
-    """A session that would expire before a member's next heartbeat is refused."""
+def test_session_timeout_must_exceed_the_heartbeat_interval() -> None:
     wide = BrokerConfig.parse(1, {"group.consumer.min.session.timeout.ms": 1})
     with pytest.raises(ConfigError):
         check_group_config(wide, {"consumer.session.timeout.ms": "5000"})
 
 
-def test_broker_moves_a_value_into_its_own_bounds() -> None:
+def test_group_config_is_clamped_to_the_broker_bounds() -> None:
     """The controller may have other bounds than the broker that coordinates the group."""
     values = resolve_group_config(BROKER, {"consumer.session.timeout.ms": "90000"})
     assert values["consumer.session.timeout.ms"] == 60_000

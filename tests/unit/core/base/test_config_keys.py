@@ -19,8 +19,7 @@ def _key(line: str) -> ConfigKey:
     return read_table(f"a.key {line}")["a.key"]
 
 
-def test_table_line_is_read_in_full() -> None:
-    """Name, type, default, mode and rule stand in one line."""
+def test_config_table_line_is_parsed_into_a_config_key() -> None:
     assert _key("INT 5 Ci 1..9") == ConfigKey(
         name="a.key",
         type=ConfigType.INT,
@@ -36,10 +35,9 @@ def test_table_line_is_read_in_full() -> None:
     ("line", "default", "required"),
     [("STRING ~ R", None, False), ("STRING ! R", None, True), ('STRING "" R', "", False)],
 )
-def test_null_empty_and_required_are_three_things(
+def test_null_default_empty_default_and_required_key_are_distinct(
     line: str, default: str | None, required: bool
 ) -> None:
-    """A null default is not an empty one, and a required key has none."""
     assert (_key(line).default, _key(line).required) == (default, required)
 
 
@@ -61,10 +59,9 @@ def test_null_empty_and_required_are_three_things(
         ("STRING ~ R", None, None),
     ],
 )
-def test_good_text_becomes_a_typed_value(
+def test_valid_config_text_is_parsed_to_its_type(
     line: str, text: str | None, value: ConfigValue
 ) -> None:
-    """Text is read as Kafka reads it."""
     assert _key(line).parse(text) == value
 
 
@@ -86,21 +83,20 @@ def test_good_text_becomes_a_typed_value(
         ("STRING a R nonempty", "", "String must be non-empty"),
     ],
 )
-def test_bad_text_is_refused_in_the_words_of_kafka(line: str, text: str, reason: str) -> None:
-    """The message names value, key and reason; clients show it to people."""
+def test_invalid_config_text_is_rejected_with_kafkas_message(
+    line: str, text: str, reason: str
+) -> None:
     with pytest.raises(ConfigError) as raised:
         _key(line).parse(text)
     assert str(raised.value) == f"Invalid value {text} for configuration a.key: {reason}"
 
 
-def test_list_is_refused_for_its_first_bad_element() -> None:
-    """One bad element spoils the list, and is the one named."""
+def test_list_error_names_the_first_invalid_element() -> None:
     with pytest.raises(ConfigError, match=r"^Invalid value x for configuration a\.key"):
         _key("LIST a R in:a,b").parse("a,x,y")
 
 
-def test_replica_lists_need_partition_and_broker() -> None:
-    """A throttled replica is a pair of numbers, or '*' stands for all."""
+def test_throttled_replica_entry_needs_partition_and_broker_id() -> None:
     with pytest.raises(ConfigError, match=r"^Invalid value \[0:1, x\] for configuration"):
         _key("LIST ~ R replicas").parse("0:1,x")
 
@@ -124,7 +120,6 @@ def test_doubles_are_read_and_written_as_in_java(text: str, shown: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["inf", "nan", "1_0", "0,5", "٣", "0x1", ""])
-def test_doubles_that_java_refuses(text: str) -> None:
-    """Python reads most of them."""
+def test_doubles_that_java_cannot_parse_are_rejected(text: str) -> None:
     with pytest.raises(ConfigError, match="Not a number of type DOUBLE"):
         read_table("ratio DOUBLE 0 T")["ratio"].parse(text)

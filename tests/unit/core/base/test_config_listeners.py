@@ -22,14 +22,12 @@ INTER_BROKER = "inter.broker.listener.name"
 PROTOCOLS = {MAP: "PLAINTEXT:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT"}
 
 
-def test_listeners_of_a_combined_node() -> None:
-    """The listener for controllers is not for clients."""
+def test_combined_node_separates_client_and_controller_listeners() -> None:
     assert client_listeners(COMBINED) == (ClientListener("", 9092, "localhost", 9092),)
     assert controller_listener(COMBINED) == ("", 9093)
 
 
-def test_each_name_has_its_protocol_and_its_advertised_address() -> None:
-    """Names and protocols may be in any letter case and have spaces around them."""
+def test_each_listener_gets_its_protocol_and_advertised_address() -> None:
     found = client_listeners(
         {
             "listeners": "internal://[::1]:29092 , External://0.0.0.0:9092,",
@@ -58,26 +56,23 @@ def test_listener_that_is_not_advertised_is_served() -> None:
     ]
 
 
-def test_without_these_configs_there_are_no_listeners() -> None:
-    """Without listener configs, the cluster's arguments decide on the listeners."""
+def test_no_listeners_are_derived_without_listener_configs() -> None:
     assert client_listeners({"num.partitions": "3"}) == ()
     assert controller_listener({"controller.listener.names": "CONTROLLER"}) is None
 
 
 def test_a_node_that_is_only_a_controller_has_no_listener_for_clients() -> None:
-    """Its file is valid."""
     given = COMBINED | {"process.roles": "controller", "listeners": "CONTROLLER://:9093"}
     assert client_listeners(given) == ()
     assert controller_listener(given) == ("", 9093)
 
 
-def test_two_families_may_share_a_port() -> None:
-    """One of the listeners has an IPv4 address and the other one an IPv6 address."""
+def test_ipv4_and_ipv6_listeners_may_share_a_port() -> None:
     listeners = "PLAINTEXT://127.0.0.1:9092,EXTERNAL://[::1]:9092"
     assert len(client_listeners({"listeners": listeners} | PROTOCOLS)) == 2
 
 
-def test_argument_replaces_the_address_of_all_interfaces() -> None:
+def test_advertised_host_argument_replaces_the_wildcard_address() -> None:
     """Without it, clients would get 0.0.0.0."""
     given = {"listeners": "PLAINTEXT://0.0.0.0:9092"}
     assert client_listeners(given, "kafka") == (ClientListener("0.0.0.0", 9092, "kafka"),)
@@ -244,8 +239,9 @@ def test_argument_replaces_the_address_of_all_interfaces() -> None:
         ),
     ],
 )
-def test_contradictions_are_refused(given: dict[str, str], message: str) -> None:
-    """One line names the config and the reason."""
+def test_inconsistent_listener_configs_are_rejected(
+    given: dict[str, str], message: str
+) -> None:
     with pytest.raises(ConfigError) as raised:
         client_listeners(given)
     assert str(raised.value) == message

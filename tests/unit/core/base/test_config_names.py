@@ -25,8 +25,9 @@ from minikafka.core.base.config_names import (
         ("log", None),
     ],
 )
-def test_nearest_broker_config(typed: str, meant: str | None) -> None:
-    """A typo has a near name; a config of another product or release has none."""
+def test_misspelled_broker_config_suggests_the_nearest_name(
+    typed: str, meant: str | None
+) -> None:
     assert nearest_broker_config(typed) == meant
 
 
@@ -40,13 +41,14 @@ def test_nearest_broker_config(typed: str, meant: str | None) -> None:
         ("zookeeper.connect", None),
     ],
 )
-def test_nearest_topic_config(typed: str, meant: str | None) -> None:
+def test_misspelled_topic_config_suggests_the_nearest_name(
+    typed: str, meant: str | None
+) -> None:
     """The broker config for the same thing counts as a typo, too."""
     assert nearest_topic_config(typed) == meant
 
 
-def test_configs_of_one_listener_are_known() -> None:
-    """Kafka has them with the prefix of the listener, and of the SASL mechanism."""
+def test_listener_prefixed_configs_are_recognized() -> None:
     known = [
         "listener.name.plaintext.ssl.client.auth",
         "listener.name.external.plain.sasl.jaas.config",

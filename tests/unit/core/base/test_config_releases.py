@@ -18,16 +18,15 @@ COUNTS = {
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_each_release_has_as_many_as_kafka(release: str) -> None:
-    """Our own clusters accept small segments in all of them."""
+def test_topic_config_count_matches_each_kafka_release(release: str) -> None:
+    """minikafka accepts internal.segment.bytes in every release."""
     ours = topic_keys(release).keys() - (
         {"internal.segment.bytes"} if release < "4.1" else set()
     )
     assert len(ours) == COUNTS[release]
 
 
-def test_newest_release_has_all() -> None:
-    """Nothing is left out."""
+def test_newest_release_has_all_topic_configs() -> None:
     assert topic_keys(NEWEST_RELEASE) == TOPIC_KEYS
 
 
@@ -41,10 +40,9 @@ def test_newest_release_has_all() -> None:
         ("retention.ms", "5", [*RELEASES]),
     ],
 )
-def test_topic_config_is_valid_in_its_releases(
+def test_topic_config_is_accepted_only_in_releases_that_support_it(
     name: str, value: str, releases: list[str]
 ) -> None:
-    """Others refuse it, as an unknown name or because of its value."""
     valid = []
     for release in RELEASES:
         broker = BrokerConfig.parse(1, release=release)
@@ -57,7 +55,6 @@ def test_topic_config_is_valid_in_its_releases(
 
 
 def test_stored_topic_opens_with_configs_of_another_release() -> None:
-    """They have no effect there."""
     overrides = {"message.format.version": "2.8-IV1", "remote.copy.lag.ms": "5"}
     for release in ("3.9", "4.4"):
         broker = BrokerConfig.parse(1, release=release)

@@ -8,8 +8,7 @@ from minikafka.core.base.config import TOGETHER, BrokerConfig, ConfigError
 from minikafka.core.base.config_brokers import BROKER_KEYS
 
 
-def test_configs_with_rules_exist() -> None:
-    """A rule is checked if a broker sets one of its configs."""
+def test_cross_config_checks_refer_to_existing_configs() -> None:
     assert BROKER_KEYS.keys() >= TOGETHER
 
 
@@ -26,7 +25,7 @@ def test_configs_with_rules_exist() -> None:
         ("queued.max.request.bytes", 5, "must be larger or equal to socket.request.max.bytes"),
     ],
 )
-def test_broker_does_not_start_with_a_contradiction(
+def test_contradictory_broker_configs_are_rejected(
     name: str, value: int | str, reason: str
 ) -> None:
     """Kafka does not start either, and refuses such a change of a running broker."""
@@ -35,8 +34,7 @@ def test_broker_does_not_start_with_a_contradiction(
     assert reason in str(raised.value)
 
 
-def test_broker_starts_with_configs_that_fit() -> None:
-    """Each of them has another one that allows it."""
+def test_consistent_broker_configs_are_accepted() -> None:
     BrokerConfig.parse(
         1,
         {

@@ -6,8 +6,7 @@ from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
 
 
-def test_synonyms_exist_on_both_sides() -> None:
-    """Each synonym joins a topic config to broker configs of the same kind of value."""
+def test_topic_config_and_its_broker_synonyms_have_the_same_type() -> None:
     for name, synonyms in TOPIC_SYNONYMS.items():
         for synonym in synonyms:
             same_type = BROKER_KEYS[synonym.name].type == TOPIC_KEYS[name].type

@@ -54,7 +54,7 @@ def test_no_module_reads_an_unused_config() -> None:
     assert len(unused_configs(BROKER_KEYS)) > 100
 
 
-def test_every_other_config_is_read() -> None:
+def test_every_config_not_listed_as_unused_is_read() -> None:
     """Add a config to the list if no module reads it.
 
     Code can name the end of a config only, as in `f"{prefix}.window.num"`. The bounds of group
@@ -88,8 +88,7 @@ def test_every_other_config_is_read() -> None:
     ] == []
 
 
-def test_configs_of_one_listener_are_like_those_of_all() -> None:
-    """The mechanism of SASL may be in between; unknown names are not listed here."""
+def test_unused_configs_are_detected_behind_a_listener_prefix() -> None:
     names = [
         "listener.name.x.ssl.provider",
         "listener.name.x.ssl.client.auth",

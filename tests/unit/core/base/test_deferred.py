@@ -1,4 +1,4 @@
-"""A value that comes later: one value, one listener, told in the same call."""
+"""Deferred: a single result with a single callback, which runs synchronously."""
 
 from __future__ import annotations
 
@@ -8,8 +8,7 @@ from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 
 
-def test_listener_hears_before_set_returns() -> None:
-    """The answer leaves in the turn in which its condition came true."""
+def test_callback_runs_before_set_returns() -> None:
     deferred: Deferred[int] = Deferred()
     heard: list[int] = []
     deferred.on_done(lambda done: heard.append(done.result()))
@@ -18,8 +17,7 @@ def test_listener_hears_before_set_returns() -> None:
     assert (deferred.done, heard, deferred.result()) == (True, [7], 7)
 
 
-def test_late_listener_hears_at_once() -> None:
-    """It makes no difference who was first, the value or the listener."""
+def test_callback_added_after_completion_runs_immediately() -> None:
     deferred: Deferred[int] = Deferred()
     deferred.set(7)
     heard: list[int] = []
@@ -27,8 +25,7 @@ def test_late_listener_hears_at_once() -> None:
     assert heard == [7]
 
 
-def test_error_is_raised_by_result() -> None:
-    """As often as it is asked for."""
+def test_result_raises_the_stored_error_every_time() -> None:
     deferred: Deferred[int] = Deferred()
     error = ValueError("no")
     deferred.fail(error)
@@ -38,16 +35,14 @@ def test_error_is_raised_by_result() -> None:
         assert raised.value is error
 
 
-def test_none_is_a_value() -> None:
-    """It is not taken for a value that is missing."""
+def test_none_is_a_valid_result() -> None:
     deferred: Deferred[None] = Deferred()
     deferred.set(None)
     assert deferred.done
     assert deferred.result() is None  # type: ignore[func-returns-value]
 
 
-def test_misuse_is_a_bug() -> None:
-    """Settled twice, two listeners, or asked too early."""
+def test_early_result_second_callback_and_second_set_raise_broker_bug() -> None:
     deferred: Deferred[int] = Deferred()
     with pytest.raises(BrokerBug, match="not set yet"):
         deferred.result()
@@ -62,8 +57,7 @@ def test_misuse_is_a_bug() -> None:
     assert deferred.result() == 1
 
 
-def test_mapped_value_comes_with_the_first_one() -> None:
-    """`mapped` works on both a pending and a completed value."""
+def test_mapped_deferred_completes_with_its_source() -> None:
     first: Deferred[int] = Deferred()
     later = mapped(first, lambda value: value + 1)
     assert not later.done
@@ -72,8 +66,7 @@ def test_mapped_value_comes_with_the_first_one() -> None:
     assert mapped(settled_with(3), str).result() == "3"
 
 
-def test_error_is_passed_on_or_made_a_value() -> None:
-    """A KafkaError where somebody wants it, anything else always."""
+def test_mapped_converts_only_kafka_errors_and_propagates_the_rest() -> None:
     refusal = KafkaError(ErrorCode.NOT_COORDINATOR)
     first: Deferred[int] = Deferred()
     first.fail(refusal)
@@ -89,7 +82,7 @@ def test_error_is_passed_on_or_made_a_value() -> None:
 
 
 def settled_with(value: int) -> Deferred[int]:
-    """Return a value that is there."""
+    """Return a completed Deferred."""
     deferred: Deferred[int] = Deferred()
     deferred.set(value)
     return deferred

@@ -15,8 +15,7 @@ def test_error_shows_its_code_by_name_and_its_message() -> None:
     assert (error.code, error.message) == (ErrorCode.INVALID_TOPIC_EXCEPTION, "bad name")
 
 
-def test_number_that_is_no_code_is_refused() -> None:
-    """An error with a code nobody knows would be a second error."""
+def test_unknown_error_code_is_rejected() -> None:
     with pytest.raises(ValueError, match="31999"):
         KafkaError(31_999)
 
@@ -35,12 +34,11 @@ def test_number_that_is_no_code_is_refused() -> None:
 def test_retriable_says_whether_a_client_would_try_again(
     code: ErrorCode, retriable: bool
 ) -> None:
-    """As Kafka's clients sort them."""
     assert KafkaError(code).retriable is retriable
     assert (code in RETRIABLE) is retriable
 
 
-def test_bug_is_no_refusal() -> None:
+def test_broker_bug_is_not_a_kafka_error() -> None:
     """Code that catches `KafkaError` must not catch a broken invariant."""
     assert not issubclass(BrokerBug, KafkaError)
     assert issubclass(BrokerBug, AssertionError)

@@ -34,7 +34,7 @@ def test_advice_uses_the_installer_of_the_environment(
     assert re.search(f"{advice}$", extras.install_advice("sim"))
 
 
-def test_packages_are_those_of_the_project_file() -> None:
+def test_packages_of_each_extra_match_pyproject() -> None:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     for extra, packages in extras.PACKAGES.items():
         declared: list[str] = []

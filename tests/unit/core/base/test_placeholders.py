@@ -12,8 +12,7 @@ from minikafka.core.base.placeholders import (
 )
 
 
-def test_braces_of_others_stay() -> None:
-    """Those of the shell, of curl and of JSON; and a value is not filled again."""
+def test_expansion_leaves_shell_curl_and_json_braces_unchanged() -> None:
     text = '${port} %{port} {"a": 1}'
     check_placeholders(text, "--before")
     assert (
@@ -24,7 +23,6 @@ def test_braces_of_others_stay() -> None:
 
 
 def test_unknown_placeholder_is_refused() -> None:
-    """In code, only a near miss or a whole argument is one."""
     check_placeholders("print(f'{order}')", "here", foreign=True)
     with pytest.raises(ValueError, match=r"\{adress\}: use \{address\}, or write"):
         check_placeholders("connect('{adress}')", "here", foreign=True)
@@ -50,7 +48,8 @@ def test_escaped_placeholder_is_not_used() -> None:
         (["worker", "--title", "run {run}", "--format", "{value}"], None),
     ],
 )
-def test_remarks_on_arguments(arguments: list[str], remark: str | None) -> None:
-    """Only a placeholder in inline code and a misspelt placeholder get a remark."""
+def test_warns_about_misspelled_placeholders_and_those_in_inline_code(
+    arguments: list[str], remark: str | None
+) -> None:
     found = list(argument_remarks(arguments))
     assert [remark in each for each in found] == [True] if remark else found == []

@@ -18,8 +18,7 @@ JAVA = [
 
 
 @pytest.mark.parametrize(("data", "expected"), JAVA)
-def test_same_as_java(data: bytes, expected: str) -> None:
-    """Separators, escapes, continued lines, comments and repeated names."""
+def test_properties_are_parsed_as_in_java(data: bytes, expected: str) -> None:
     found = parse_properties(data)
     assert [f"{name}={text}".replace(" ", "_") for name, text in found.items()] == (
         expected.split(" ")
@@ -27,7 +26,7 @@ def test_same_as_java(data: bytes, expected: str) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
-def test_encodings(encoding: str) -> None:
+def test_properties_are_read_in_utf8_utf16_and_latin1(encoding: str) -> None:
     """Latin-1 is Java's; editors write the others."""
     text = "num.partitions=3\r\nbroker.rack=Zürich"
     found = parse_properties(text.encode(encoding))

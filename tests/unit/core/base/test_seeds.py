@@ -1,4 +1,4 @@
-"""Chance as an argument: named generators from one seed."""
+"""Named random generators that derive from one seed."""
 
 from __future__ import annotations
 
@@ -18,15 +18,13 @@ def drawn(seeds: Seeds, name: str) -> list[int]:
 
 
 def test_same_seed_and_name_give_the_same_numbers() -> None:
-    """However often, and whatever was drawn elsewhere meanwhile."""
     seeds = Seeds(7)
     first = drawn(seeds, "placement")
     drawn(seeds, "other")
     assert drawn(seeds, "placement") == first == drawn(Seeds("7"), "placement")
 
 
-def test_names_and_seeds_have_numbers_of_their_own() -> None:
-    """A draw for one use never shifts those of another."""
+def test_different_names_and_seeds_give_different_numbers() -> None:
     families = [
         drawn(Seeds(7), "a"),
         drawn(Seeds(7), "b"),
@@ -38,8 +36,7 @@ def test_names_and_seeds_have_numbers_of_their_own() -> None:
 
 
 @pytest.mark.realtime
-def test_numbers_do_not_depend_on_the_process() -> None:
-    """Another PYTHONHASHSEED gives the same."""
+def test_random_numbers_do_not_depend_on_pythonhashseed() -> None:
     code = (
         "from minikafka.core.base.seeds import Seeds; print(Seeds(7).generator('a').random())"
     )

@@ -5,8 +5,7 @@ from __future__ import annotations
 from minikafka.core.base.steps import Steps, at_once
 
 
-def test_all_steps_are_done_for_the_result() -> None:
-    """The value that the generator returns."""
+def test_at_once_runs_all_steps_and_returns_the_result() -> None:
     seen: list[int] = []
 
     def counted() -> Steps[int]:

@@ -1,4 +1,4 @@
-"""A desk with topics, and members of the consumer protocol that speak to it."""
+"""A test coordinator with topics, and simulated members of the consumer protocol."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class ConsumerDesk(Desk):
         return Topics.of(topics, self.offset, self.offset)
 
     def topics(self, **counts: int) -> None:
-        """Let there be these topics, with as many partitions each, and no others."""
+        """Replace all topics with the given names and partition counts."""
         names = [*self.counts, *counts]
         changed = [name for name in names if self.counts.get(name) != counts.get(name)]
         self.counts = counts
@@ -61,7 +61,7 @@ class ConsumerDesk(Desk):
         self.coordinator.on_topics(self._topics(), changed)
 
     def limits_consumer(self, **changes: Any) -> None:
-        """Let `group.consumer.*` be otherwise, from the beginning."""
+        """Reload the coordinator with other `group.consumer.*` configs."""
         self.limits = replace(self.limits, consumer=replace(self.limits.consumer, **changes))
         self.fail_over()
 
@@ -94,7 +94,7 @@ class ConsumerDesk(Desk):
         return [record for record in self.log if isinstance(record, ConsumerRecord)]
 
     def consumers(self, group_id: str = "g") -> ConsumerGroup:
-        """Return a group of the consumer protocol that is there."""
+        """Return an existing consumer group."""
         group = self.coordinator.consumer_group(group_id)
         assert group is not None
         return group
@@ -114,7 +114,7 @@ class ConsumerDesk(Desk):
         return self.carry_out(self.coordinator.consumer_heartbeat(command, self.now))
 
     def refusal(self, member_id: str, epoch: int, **fields: Any) -> ErrorCode:
-        """Return what a heartbeat is refused for."""
+        """Send a heartbeat and return its error code."""
         try:
             self.send(member_id, epoch, **fields)
         except KafkaError as error:
@@ -144,7 +144,7 @@ class ConsumerDesk(Desk):
 
 @dataclass
 class Reader:
-    """A consumer as it sees itself: it owns what it was told, and gives up what it is told to."""
+    """A simulated consumer that owns the partitions of its last heartbeat response."""
 
     desk: ConsumerDesk
     member_id: str
@@ -157,7 +157,7 @@ class Reader:
     owned: Partitions = field(default_factory=dict)
 
     def join(self) -> ConsumerHeartbeatAnswer:
-        """Join, or begin anew."""
+        """Join or rejoin the group."""
         self.owned = {}
         answer = self.desk.send(
             self.member_id,
@@ -202,7 +202,7 @@ class Reader:
 
     @property
     def has(self) -> Mapping[str, tuple[int, ...]]:
-        """What it owns, by names of topics."""
+        """Return the owned partitions by topic name."""
         names = {topic_id(name): name for name in self.desk.counts}
         return {
             names[topic]: numbers

@@ -1,4 +1,4 @@
-"""A group coordinator with a log that takes everything, and consumers that speak to it."""
+"""A test group coordinator with an in-memory log, and helpers that send requests to it."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ LIMITS = GroupLimits(
 
 
 def subscription(*topics: str) -> bytes:
-    """Return what a consumer says of its topics: ConsumerProtocolSubscription, version 0."""
+    """Return a ConsumerProtocolSubscription of version 0."""
     names = b"".join(len(topic).to_bytes(2) + topic.encode() for topic in topics)
     return b"\0\0" + len(topics).to_bytes(4) + names + b"\xff\xff\xff\xff"
 
@@ -109,7 +109,7 @@ def protocols(*names: str, topics: tuple[str, ...] = ("t",)) -> tuple[GroupProto
 
 
 def _through_bytes(records: Iterable[GroupRecord]) -> list[GroupRecord]:
-    """Return records as whoever reads the log sees them."""
+    """Encode and decode the records, as a write to the log and a read would."""
     read = []
     for record in records:
         found = decode_record(*encode_record(record))
@@ -149,7 +149,7 @@ class Desk:
         return coordinator
 
     def fail_over(self) -> None:
-        """Let another broker coordinate, from the log."""
+        """Replace the coordinator with one that loads the log."""
         self.coordinator.unload(ErrorCode.NOT_COORDINATOR)
         self._waiting.clear()
         self.coordinator = self._begin()
@@ -160,7 +160,7 @@ class Desk:
         return Moment(self.now_ms, EPOCH_MS + self.now_ms)
 
     def group(self, group_id: str = "g") -> ClassicGroup:
-        """Return a group that is there."""
+        """Return an existing classic group."""
         group = self.coordinator.group(group_id)
         assert group is not None
         return group
@@ -193,13 +193,13 @@ class Desk:
         return decision.result
 
     def settle(self, error: ErrorCode = ErrorCode.NONE) -> None:
-        """Let all that is held be committed, or fail."""
+        """Commit or fail all held writes."""
         waiting, self._waiting = self._waiting, []
         for settle in waiting:
             settle(error)
 
     def advance(self, ms: int) -> None:
-        """Let time pass, and what is due happen when it is due."""
+        """Advance the clock and fire each timer at its deadline."""
         end_ms = self.now_ms + ms
         while True:
             due_ms = self.coordinator.next_deadline_ms()
@@ -343,7 +343,7 @@ class Desk:
     # whole stories
 
     def join_all(self, *members: str | None, **options: Any) -> list[JoinAnswer]:
-        """Let a new group come together: instance ids, or None for dynamic members."""
+        """Join members to a new group; pass instance ids, or None for dynamic members."""
         waiting = [
             self.join(instance_id=each, client_id=f"c{number}", **options)
             for number, each in enumerate(members)
@@ -354,7 +354,7 @@ class Desk:
         return answers
 
     def stable(self, *members: str | None, **options: Any) -> list[JoinAnswer]:
-        """Let a new group come to rest, every session just begun; return what each was told."""
+        """Form a stable group with fresh sessions, and return the JoinGroup responses."""
         joined = self.join_all(*members, **options)
         waiting = [self.sync(each) for each in joined]
         assert all(each.result().error == ErrorCode.NONE for each in waiting)

@@ -1,4 +1,4 @@
-"""Hashes over topics, against Kafka's."""
+"""Topic and group metadata hashes, compared with Kafka's."""
 
 from __future__ import annotations
 
@@ -23,12 +23,11 @@ HASHES: list[tuple[int, tuple[str, ...], int]] = [
 
 
 @pytest.mark.parametrize(("partitions", "racks", "want"), HASHES)
-def test_topic_hash_is_kafkas(partitions: int, racks: tuple[str, ...], want: int) -> None:
-    """Over id, name, partitions and racks."""
+def test_topic_hash_matches_kafka(partitions: int, racks: tuple[str, ...], want: int) -> None:
     assert Topic("foo", FOO, [racks] * partitions).hash == want
 
 
-def test_group_hash_is_kafkas() -> None:
+def test_group_hash_matches_kafka() -> None:
     """Utils.computeGroupHash goes over the hashes of the topics, in the order of their names."""
     foo = Topic("foo", FOO, [(), (), ()])
     bar = Topic("bar", UUID(int=2), [()])
@@ -38,13 +37,11 @@ def test_group_hash_is_kafkas() -> None:
     assert group_hash(topics, ["bar", "foo", "gone"]) == -7441158178328187894
 
 
-def test_hash_of_nothing_is_0() -> None:
-    """A group without topics, or with topics that are not there, has none."""
+def test_group_hash_without_existing_topics_is_zero() -> None:
     assert group_hash(NO_TOPICS, ["foo"]) == 0
 
 
-def test_hash_changes_with_each_thing_that_matters() -> None:
-    """Another id, another number of partitions, another rack."""
+def test_topic_hash_depends_on_name_id_partition_count_and_racks() -> None:
     found = {
         Topic("foo", FOO, [()]).hash,
         Topic("foo", UUID(int=1), [()]).hash,
@@ -55,6 +52,5 @@ def test_hash_changes_with_each_thing_that_matters() -> None:
     assert len(found) == 5
 
 
-def test_order_of_replicas_does_not_matter() -> None:
-    """Racks are a set."""
+def test_topic_hash_ignores_rack_order() -> None:
     assert Topic("t", FOO, [("a", "b")]).hash == Topic("t", FOO, [("b", "a")]).hash

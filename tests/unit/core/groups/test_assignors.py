@@ -1,4 +1,4 @@
-"""The server's assignors: everybody's share, and who keeps what."""
+"""The server-side range and uniform assignors."""
 
 from __future__ import annotations
 
@@ -55,51 +55,43 @@ def test_range_shares_a_topic_among_its_subscribers_alone() -> None:
     assert assign_ranges(group) == {"a": {T: (0,)}, "b": {T: (1,), U: (0, 1)}}
 
 
-def test_range_leaves_members_without_a_share() -> None:
-    """More members than partitions."""
+def test_range_assigns_nothing_to_surplus_members() -> None:
     assert assign_ranges(spec({T: 1}, {"a": (T,), "b": (T,)})) == {"a": {T: (0,)}, "b": {}}
 
 
-def test_uniform_counts_over_all_topics() -> None:
-    """Two topics of three partitions are three for each of two members."""
+def test_uniform_balances_across_all_topics() -> None:
     found = assign_uniformly(spec({T: 3, U: 3}, {"a": (T, U), "b": (T, U)}))
     assert found == {"a": {T: (0, 1, 2)}, "b": {U: (0, 1, 2)}}
 
 
-def test_uniform_takes_only_what_a_newcomer_is_due() -> None:
-    """Everybody keeps its first partitions."""
+def test_uniform_moves_only_the_new_members_quota() -> None:
     found = assign_uniformly(spec({T: 4}, {"a": (T,), "b": (T,)}, had={"a": {T: (0, 1, 2, 3)}}))
     assert found == {"a": {T: (0, 1)}, "b": {T: (2, 3)}}
 
 
-def test_uniform_gives_what_is_left_behind_to_who_is_there() -> None:
-    """A member has left; the other keeps all it has."""
+def test_uniform_reassigns_the_partitions_of_a_departed_member() -> None:
     found = assign_uniformly(spec({T: 4}, {"b": (T,)}, had={"b": {T: (2, 3)}}))
     assert found == {"b": {T: (0, 1, 2, 3)}}
 
 
-def test_uniform_drops_topics_that_are_not_wanted_any_more() -> None:
-    """A member loses its partitions of a topic to which it no longer subscribes."""
+def test_uniform_revokes_unsubscribed_topics() -> None:
     found = assign_uniformly(spec({U: 2}, {"a": (U,)}, had={"a": {T: (0,)}}))
     assert found == {"a": {U: (0, 1)}}
 
 
 def test_uniform_without_topics_assigns_nothing() -> None:
-    """Members may want nothing at all."""
     assert assign_uniformly(spec({}, {"a": (), "b": ()})) == {}
     assert assign_uniformly(spec({}, {})) == {}
 
 
-def test_uniform_mixed_evens_out_what_can_be_evened_out() -> None:
-    """The member that alone wants a topic has all of it, and less of the other."""
+def test_uniform_balances_heterogeneous_subscriptions() -> None:
     found = assign_uniformly(spec({T: 4, U: 2}, {"a": (T,), "b": (T, U)}))
     sizes = {name: sum(map(len, partitions.values())) for name, partitions in found.items()}
     assert sizes == {"a": 3, "b": 3}
     assert found["b"][U] == (0, 1)
 
 
-def test_uniform_mixed_moves_from_who_has_most() -> None:
-    """A newcomer that wants one topic gets some of it, and nothing of the other moves."""
+def test_heterogeneous_uniform_takes_from_the_most_loaded_member() -> None:
     had = {"a": {T: (0, 1, 2, 3), U: (0,)}}
     found = assign_uniformly(spec({T: 4, U: 1}, {"a": (T, U), "b": (T,)}, had=had))
     assert found["a"][U] == (0,)
@@ -111,7 +103,7 @@ TOPICS = st.lists(st.sampled_from([T, U, V]), unique=True).map(lambda ids: tuple
 
 @st.composite
 def groups(draw: st.DrawFn, *, same: bool) -> GroupSpec:
-    """Return any group, with what its members had under another membership."""
+    """Draw a group whose members have arbitrary previous assignments."""
     counts = {topic: draw(st.integers(1, 12)) for topic in (T, U, V)}
     names = [f"m{number}" for number in range(draw(st.integers(1, 6)))]
     topics = draw(TOPICS)
@@ -138,8 +130,9 @@ def pairs(found: Mapping[str, Partitions]) -> list[tuple[TopicId, int]]:
 
 @pytest.mark.parametrize("name", sorted(ASSIGNORS))
 @given(st.data())
-def test_every_partition_has_one_owner_that_wants_it(name: str, data: st.DataObject) -> None:
-    """Nothing is left over, nothing is given twice, nobody gets what it does not want."""
+def test_every_partition_is_assigned_to_exactly_one_subscriber(
+    name: str, data: st.DataObject
+) -> None:
     group = data.draw(groups(same=data.draw(st.booleans())))
     found = ASSIGNORS[name](group)
     given_pairs = pairs(found)
@@ -154,16 +147,14 @@ def test_every_partition_has_one_owner_that_wants_it(name: str, data: st.DataObj
 
 
 @given(groups(same=True))
-def test_uniform_is_balanced(group: GroupSpec) -> None:
-    """Shares differ by one at most."""
+def test_uniform_assignment_sizes_differ_by_at_most_one(group: GroupSpec) -> None:
     found = assign_uniformly(group)
     sizes = [sum(map(len, partitions.values())) for partitions in found.values()]
     assert not sizes or max(sizes) - min(sizes) <= 1
 
 
 @given(groups(same=True))
-def test_uniform_moves_no_more_than_it_has_to(group: GroupSpec) -> None:
-    """A member either gains or loses partitions, but never both."""
+def test_uniform_member_never_both_gains_and_loses_partitions(group: GroupSpec) -> None:
     found = assign_uniformly(group)
     for member_id, partitions in found.items():
         member = group.members[member_id]
@@ -178,10 +169,9 @@ def test_uniform_moves_no_more_than_it_has_to(group: GroupSpec) -> None:
 
 
 @given(groups(same=False))
-def test_uniform_mixed_leaves_nobody_with_two_more_than_a_co_subscriber(
+def test_heterogeneous_uniform_keeps_subscribers_within_two_partitions(
     group: GroupSpec,
 ) -> None:
-    """Of a topic with several subscribers nothing can be moved that would even them out."""
     found = assign_uniformly(group)
     sizes = {name: sum(map(len, partitions.values())) for name, partitions in found.items()}
     for name, partitions in found.items():
@@ -194,8 +184,7 @@ def test_uniform_mixed_leaves_nobody_with_two_more_than_a_co_subscriber(
 
 @pytest.mark.parametrize("name", sorted(ASSIGNORS))
 @given(st.data())
-def test_assignment_that_was_assigned_stays(name: str, data: st.DataObject) -> None:
-    """To assign again what was assigned moves nothing."""
+def test_running_an_assignor_again_moves_nothing(name: str, data: st.DataObject) -> None:
     group = data.draw(groups(same=data.draw(st.booleans())))
     first = ASSIGNORS[name](group)
     again = GroupSpec(

@@ -1,4 +1,4 @@
-"""The assignor of share groups: nobody idle, nothing unread, and little moved."""
+"""The simple assignor of share groups."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def assign(
     wanted: dict[str, tuple[TopicId, ...]],
     had: dict[str, Partitions] | None = None,
 ) -> dict[str, Partitions]:
-    """Return who reads what."""
+    """Return the assignment of each member."""
     members = {
         name: MemberSpec(topics, (had or {}).get(name, {})) for name, topics in wanted.items()
     }
@@ -28,13 +28,11 @@ def assign(
     return assign_simply(GroupSpec(members, {}, same), assignable)
 
 
-def test_one_member_reads_all() -> None:
-    """Alone it gets every partition."""
+def test_single_member_gets_all_partitions() -> None:
     assert assign({T: 2, U: 1}, {"a": (T, U)}) == {"a": {T: (0, 1), U: (0,)}}
 
 
 def test_many_members_share_one_partition() -> None:
-    """Which is what a share group is for."""
     found = assign({T: 1}, {"a": (T,), "b": (T,), "c": (T,)})
     assert found == {key: {T: (0,)} for key in "abc"}
 
@@ -48,10 +46,9 @@ _topics = st.sampled_from([(T,), (U,), (T, U), ()])
     st.dictionaries(st.text(st.characters(codec="ascii"), min_size=1), _topics, max_size=6),
     st.booleans(),
 )
-def test_everything_wanted_is_read_and_nobody_is_idle(
+def test_all_subscribed_partitions_are_assigned_and_no_member_is_idle(
     first: int, second: int, wanted: dict[str, tuple[TopicId, ...]], alike: bool
 ) -> None:
-    """Each member reads of its own topics only, and has something where there is something."""
     if alike:
         wanted = dict.fromkeys(wanted, (T, U))
     counts = {T: first, U: second}
@@ -71,8 +68,9 @@ def test_everything_wanted_is_read_and_nobody_is_idle(
 
 
 @given(st.integers(1, 8), st.integers(1, 6))
-def test_members_alike_have_alike_shares(partitions: int, members: int) -> None:
-    """None has more than one above its share."""
+def test_members_with_the_same_subscription_get_balanced_assignments(
+    partitions: int, members: int
+) -> None:
     wanted = {f"member-{each}": (T,) for each in range(members)}
     share = -(-partitions // members)
     for target in assign({T: partitions}, wanted).values():

@@ -1,4 +1,4 @@
-"""Committed offsets: who may commit, what is seen, what expires."""
+"""Validation, visibility, deletion and expiry of committed offsets."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ RETENTION_MS = 1_000_000
 CHECK_MS = 600_000
 
 
-def test_commit_of_a_member_is_seen() -> None:
-    """With its metadata, its leader epoch and the time (KIP-320)."""
+def test_commit_stores_offset_leader_epoch_metadata_and_timestamp() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     assert desk.commit(42, member, metadata="note") == ErrorCode.NONE
@@ -24,7 +23,7 @@ def test_commit_of_a_member_is_seen() -> None:
 
 
 def test_offset_is_seen_only_once_it_is_committed_to_the_log() -> None:
-    """Nobody starts from an offset that a failover could take back (G4)."""
+    """A consumer must not start from an offset that a failover could lose (G4)."""
     desk = Desk()
     [member] = desk.stable(None)
     desk.commit(5, member)
@@ -36,7 +35,7 @@ def test_offset_is_seen_only_once_it_is_committed_to_the_log() -> None:
 
 
 def test_last_commit_in_the_log_is_the_offset_after_failover() -> None:
-    """A fold of the log, also where an offset goes back on purpose (G4, M76)."""
+    """This also holds if the last commit lowers the offset (G4, M76)."""
     desk = Desk()
     [member] = desk.stable(None)
     for offset in (5, 9, 7):
@@ -54,7 +53,7 @@ def test_last_commit_in_the_log_is_the_offset_after_failover() -> None:
         (-1, False, ErrorCode.UNKNOWN_MEMBER_ID),
     ],
 )
-def test_only_the_present_generation_commits(
+def test_commit_needs_a_known_member_in_the_current_generation(
     generation: int, known: bool, want: ErrorCode
 ) -> None:
     """A zombie's late commit cannot undo what the new owner has done (G3, M74)."""
@@ -64,8 +63,8 @@ def test_only_the_present_generation_commits(
     assert desk.committed() is None
 
 
-def test_member_that_was_thrown_out_cannot_commit() -> None:
-    """G6: its session ran out while it was paused."""
+def test_expired_member_cannot_commit() -> None:
+    """Invariant G6."""
     desk = Desk()
     first, second = desk.stable(None, None)
     desk.advance(9_999)
@@ -75,8 +74,8 @@ def test_member_that_was_thrown_out_cannot_commit() -> None:
     assert desk.commit(5, second) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_members_may_commit_while_others_join() -> None:
-    """Before they give partitions up: the next owner goes on there. A commit is a heartbeat."""
+def test_commit_during_preparing_rebalance_is_accepted_and_extends_the_session() -> None:
+    """Members commit before they revoke partitions, so that the next owner resumes there."""
     desk = Desk()
     leader, other = desk.stable(None, None)
     desk.join(leader.member_id)
@@ -86,14 +85,13 @@ def test_members_may_commit_while_others_join() -> None:
     assert other.member_id in desk.group().members
 
 
-def test_nobody_commits_before_the_assignment_is_there() -> None:
-    """REBALANCE_IN_PROGRESS: the member has joined but owns nothing."""
+def test_commit_during_completing_rebalance_is_rejected() -> None:
     desk = Desk()
     [member] = desk.join_all(None)
     assert desk.commit(5, member) == ErrorCode.REBALANCE_IN_PROGRESS
 
 
-def test_anybody_commits_to_a_group_without_members() -> None:
+def test_empty_group_accepts_commits_without_a_member_id() -> None:
     """Admin clients, and consumers that assign partitions themselves."""
     desk = Desk()
     assert desk.commit(5) == ErrorCode.NONE
@@ -104,8 +102,8 @@ def test_anybody_commits_to_a_group_without_members() -> None:
     assert desk.state() == "Empty"
 
 
-def test_generation_of_a_group_that_is_not_there_is_refused() -> None:
-    """With what the version of the request knows (GROUP_ID_NOT_FOUND from 9 on)."""
+def test_commit_with_a_generation_to_a_missing_group_is_rejected() -> None:
+    """The error is GROUP_ID_NOT_FOUND since version 9."""
     desk = Desk()
     assert desk.commit(5, generation=3) == ErrorCode.ILLEGAL_GENERATION
     command = CommitOffsets(
@@ -116,7 +114,7 @@ def test_generation_of_a_group_that_is_not_there_is_refused() -> None:
     assert caught.value.code == ErrorCode.GROUP_ID_NOT_FOUND
 
 
-def test_too_much_metadata_spoils_its_partition_only() -> None:
+def test_oversized_offset_metadata_fails_only_its_partition() -> None:
     """offset.metadata.max.bytes; counted as Java counts, in UTF-16."""
     desk = Desk()
     command = CommitOffsets(
@@ -147,8 +145,7 @@ def delete(desk: Desk, *topics: str) -> list[ErrorCode]:
     return [each.error for each in desk.carry_out(decision)]
 
 
-def test_offsets_of_topics_in_use_are_not_deleted() -> None:
-    """KIP-496: only of what no member is subscribed to."""
+def test_offsets_of_subscribed_topics_cannot_be_deleted() -> None:
     desk = Desk()
     [member] = desk.stable(None, speaks=protocols("range", topics=("t", "u")))
     desk.commit(5, member)
@@ -163,8 +160,8 @@ def test_offsets_of_topics_in_use_are_not_deleted() -> None:
     assert desk.committed("old") is None
 
 
-def test_groups_that_are_no_consumers_keep_their_offsets_while_they_live() -> None:
-    """Nobody here can read what their members want."""
+def test_offset_delete_is_rejected_for_an_active_non_consumer_group() -> None:
+    """The coordinator cannot parse the subscriptions of other protocol types."""
     desk = Desk()
     desk.stable(None, protocol_type="connect")
     with pytest.raises(KafkaError) as caught:
@@ -172,8 +169,7 @@ def test_groups_that_are_no_consumers_keep_their_offsets_while_they_live() -> No
     assert caught.value.code == ErrorCode.NON_EMPTY_GROUP
 
 
-def test_offsets_of_no_group_cannot_be_deleted() -> None:
-    """GROUP_ID_NOT_FOUND for the whole request."""
+def test_offset_delete_for_a_missing_group_gets_group_id_not_found() -> None:
     with pytest.raises(KafkaError) as caught:
         delete(Desk(), "t")
     assert caught.value.code == ErrorCode.GROUP_ID_NOT_FOUND
@@ -182,8 +178,8 @@ def test_offsets_of_no_group_cannot_be_deleted() -> None:
 # --- retention -----------------------------------------------------------------------------
 
 
-def test_offsets_of_a_group_that_lives_do_not_expire() -> None:
-    """However old they are, while a member is subscribed (G8)."""
+def test_offsets_of_subscribed_topics_do_not_expire() -> None:
+    """Invariant G8."""
     desk = Desk()
     [member] = desk.stable(None, session_ms=10 * RETENTION_MS)
     desk.commit(5, member)
@@ -209,8 +205,7 @@ def test_offsets_of_an_empty_group_expire_and_the_group_with_them() -> None:
     assert desk.coordinator.group("g") is None
 
 
-def test_offsets_of_a_topic_that_nobody_wants_expire() -> None:
-    """Of a stable group, counted from the commit."""
+def test_offsets_of_unsubscribed_topics_expire() -> None:
     desk = Desk()
     [member] = desk.stable(None, session_ms=10 * RETENTION_MS)
     desk.commit(5, member)
@@ -220,8 +215,8 @@ def test_offsets_of_a_topic_that_nobody_wants_expire() -> None:
     assert desk.state() == "Stable"
 
 
-def test_nothing_expires_while_a_group_rebalances() -> None:
-    """KAFKA-13636: its members are only on their way (G8)."""
+def test_offsets_do_not_expire_during_a_rebalance() -> None:
+    """KAFKA-13636 and invariant G8."""
     desk = Desk()
     [member] = desk.stable(None, session_ms=10 * RETENTION_MS, rebalance_ms=10 * RETENTION_MS)
     desk.commit(6, member, topic="old")
@@ -233,8 +228,8 @@ def test_nothing_expires_while_a_group_rebalances() -> None:
     assert desk.committed("old") == 6
 
 
-def test_commit_with_a_retention_of_its_own_expires_by_it() -> None:
-    """OffsetCommit 2 to 4 could say so."""
+def test_retention_time_of_a_commit_overrides_the_default() -> None:
+    """OffsetCommit has this field in versions 2 to 4."""
     desk = Desk()
     desk.commit(5, retention_ms=1_000)
     desk.commit(6, topic="u")

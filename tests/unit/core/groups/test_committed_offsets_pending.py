@@ -1,4 +1,4 @@
-"""Offsets of transactions: which one counts, and from when on."""
+"""Offsets that are committed in transactions."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def pending(producer_id: int, offset: int) -> PendingOffset:
 
 
 def after(*records: OffsetCommitted | PendingOffset | TransactionEnded) -> int | None:
-    """Return the offset that counts after these."""
+    """Replay the records and return the committed offset."""
     table = OffsetTable()
     for record in records:
         table.replay(record)
@@ -41,23 +41,20 @@ def after(*records: OffsetCommitted | PendingOffset | TransactionEnded) -> int |
     return None if found is None else found.offset
 
 
-def test_an_offset_counts_with_the_commit_of_its_transaction() -> None:
-    """A transactional offset is invisible before the commit and after an abort."""
+def test_transactional_offset_is_visible_only_after_the_commit_marker() -> None:
     assert after(pending(7, 5)) is None
     assert after(commit(1), pending(7, 5)) == 1
     assert after(commit(1), pending(7, 5), TransactionEnded(7, True)) == 5
     assert after(commit(1), pending(7, 5), TransactionEnded(7, False)) == 1
 
 
-def test_each_producer_ends_its_own_transaction() -> None:
-    """The marker of another one is none; a second one has nothing to end."""
+def test_marker_applies_only_to_the_pending_offsets_of_its_producer() -> None:
     assert after(pending(7, 5), TransactionEnded(8, True)) is None
     ended = TransactionEnded(7, True)
     assert after(pending(7, 5), ended, commit(2), ended) == 2
 
 
-def test_what_is_later_in_the_log_stays() -> None:
-    """Whenever the marker comes: the offsets are in the order in which they were committed."""
+def test_latest_offset_record_wins_regardless_of_marker_order() -> None:
     assert after(pending(7, 5), commit(9), TransactionEnded(7, True)) == 9
     first, second = TransactionEnded(7, True), TransactionEnded(8, True)
     assert after(pending(7, 5), pending(8, 6), second, first) == 6
@@ -65,7 +62,7 @@ def test_what_is_later_in_the_log_stays() -> None:
     assert after(pending(7, 5), commit(9), pending(7, 4), first) == 4
 
 
-def test_a_deletion_holds_when_the_transaction_commits() -> None:
+def test_commit_marker_does_not_restore_a_deleted_offset() -> None:
     """An offset that the transaction commits after the deletion is valid."""
     ended = TransactionEnded(7, True)
     assert after(pending(7, 5), commit(None), ended) is None
@@ -103,7 +100,7 @@ def test_offsets_of_open_transactions_are_deleted_too(
     assert desk.committed() is None
 
 
-def test_an_offset_does_not_expire_while_a_transaction_has_another() -> None:
+def test_offset_with_a_pending_transactional_commit_does_not_expire() -> None:
     """Otherwise consumers would start at auto.offset.reset if the transaction aborts."""
     desk = Desk()
     for topic in ("t", "u"):
@@ -113,7 +110,7 @@ def test_an_offset_does_not_expire_while_a_transaction_has_another() -> None:
     assert (desk.committed("t"), desk.committed("u")) == (5, None)
 
 
-def test_a_commit_in_a_transaction_is_no_heartbeat() -> None:
+def test_transactional_commit_does_not_extend_the_session() -> None:
     """A member whose consumer stopped loses its partitions, though its producer continues."""
     desk = Desk()
     [member] = desk.stable(None)
@@ -127,7 +124,7 @@ def test_a_commit_in_a_transaction_is_no_heartbeat() -> None:
     ("speaks_epochs", "refusal"),
     [(False, ErrorCode.ILLEGAL_GENERATION), (True, ErrorCode.STALE_MEMBER_EPOCH)],
 )
-def test_producers_get_errors_that_they_support(
+def test_stale_epoch_error_depends_on_the_txn_offset_commit_version(
     speaks_epochs: bool, refusal: ErrorCode
 ) -> None:
     """Before TxnOffsetCommit 6, only ILLEGAL_GENERATION lets a producer abort and go on."""

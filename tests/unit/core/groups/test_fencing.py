@@ -1,4 +1,4 @@
-"""Members that go, or are sent away: by their own word, or because time is up."""
+"""Removal of consumer group members that leave or time out."""
 
 from __future__ import annotations
 
@@ -18,8 +18,7 @@ from tests.unit.core.groups.consumer_desk import REVOKE_MS, ConsumerDesk
 SESSION_MS = 45_000
 
 
-def test_silent_member_is_out_after_its_session() -> None:
-    """The others share what it had."""
+def test_member_is_removed_when_its_session_expires() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     desk.settle_all(first, second)
@@ -32,8 +31,7 @@ def test_silent_member_is_out_after_its_session() -> None:
     assert desk.refusal("b", 2) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_static_member_that_does_not_come_back_is_out_after_its_session() -> None:
-    """-2 is no longer than that."""
+def test_temporarily_absent_static_member_expires_after_the_session_timeout() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", instance_id="i")
     first.leave(-2)
@@ -41,8 +39,7 @@ def test_static_member_that_does_not_come_back_is_out_after_its_session() -> Non
     assert desk.state() == "Empty"
 
 
-def test_member_that_does_not_give_up_is_out_after_its_rebalance_timeout() -> None:
-    """A member that never revokes is removed despite its heartbeats, to free its partitions."""
+def test_member_that_does_not_revoke_within_the_rebalance_timeout_is_removed() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     kept = first.owned
@@ -57,8 +54,7 @@ def test_member_that_does_not_give_up_is_out_after_its_rebalance_timeout() -> No
     assert second.has == {"t": (0, 1, 2, 3)}
 
 
-def test_member_that_gives_up_in_time_stays() -> None:
-    """The timeout ends with the revocation."""
+def test_member_that_revokes_in_time_stays_in_the_group() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     first.beat()
@@ -71,8 +67,7 @@ def test_member_that_gives_up_in_time_stays() -> None:
 
 
 @pytest.mark.parametrize("revoking", [False, True])
-def test_timeouts_begin_anew_with_another_coordinator(revoking: bool) -> None:
-    """Sessions, and what is left of a revocation."""
+def test_failover_restarts_the_session_timeouts(revoking: bool) -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a")
     if revoking:
@@ -86,8 +81,7 @@ def test_timeouts_begin_anew_with_another_coordinator(revoking: bool) -> None:
     assert desk.state() == "Empty"
 
 
-def test_revocation_is_awaited_by_another_coordinator() -> None:
-    """From the log it knows who has to give something up."""
+def test_revocation_timeout_is_enforced_after_failover() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     kept = first.owned
@@ -101,7 +95,6 @@ def test_revocation_is_awaited_by_another_coordinator() -> None:
 
 
 def test_last_member_leaves_an_empty_group() -> None:
-    """With its epoch one further, and no topics."""
     desk = ConsumerDesk()
     desk.join_new("a").leave()
     group = desk.consumers()
@@ -110,8 +103,7 @@ def test_last_member_leaves_an_empty_group() -> None:
     assert desk.log[-2:] == [GroupEpoch("g", StoredEpoch(3)), TargetEpoch("g", StoredTarget(3))]
 
 
-def test_expression_goes_with_its_last_subscriber() -> None:
-    """Its record is deleted."""
+def test_regex_is_deleted_when_its_last_subscriber_leaves() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", topics=None, regex="t.*")
     second = desk.join_new("b", topics=None, regex="t.*")
@@ -125,8 +117,7 @@ def test_expression_goes_with_its_last_subscriber() -> None:
     )
 
 
-def test_refused_append_leaves_the_member_in() -> None:
-    """A decision counts once it is in the log."""
+def test_member_stays_if_the_write_of_its_leave_fails() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.refuse = ErrorCode.NOT_ENOUGH_REPLICAS
@@ -136,8 +127,7 @@ def test_refused_append_leaves_the_member_in() -> None:
     assert list(desk.consumers().members) == ["a"]
 
 
-def test_silent_member_is_out_as_soon_as_the_log_takes_it() -> None:
-    """One refusal does not make it a member for ever, whose partitions nobody reads."""
+def test_session_expiry_is_retried_after_a_failed_write() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     desk.settle_all(first, second)
@@ -152,8 +142,8 @@ def test_silent_member_is_out_as_soon_as_the_log_takes_it() -> None:
     assert list(desk.consumers().members) == ["a"]
 
 
-def test_member_whose_leaving_the_log_does_not_take_is_out_after_its_session() -> None:
-    """It may be gone for good, and say so only once."""
+def test_member_expires_after_the_write_of_its_leave_fails() -> None:
+    """A client may send its leave request only once."""
     desk = ConsumerDesk()
     first = desk.join_new("a")
     desk.refuse = ErrorCode.NOT_ENOUGH_REPLICAS

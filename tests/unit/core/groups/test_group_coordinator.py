@@ -11,8 +11,7 @@ from minikafka.core.groups.group_commands import CommitOffsets, ListedGroup, Off
 from tests.unit.core.groups.desk import SESSION_MS, Desk
 
 
-def test_whoever_waits_is_told_when_the_coordinator_goes() -> None:
-    """NOT_COORDINATOR: look for the new one."""
+def test_pending_join_gets_not_coordinator_on_unload() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     newcomer = desk.join()
@@ -35,8 +34,7 @@ def test_members_get_a_fresh_session_after_failover() -> None:
     assert desk.state() == "Empty"
 
 
-def test_record_of_a_group_that_was_deleted_does_not_come_back() -> None:
-    """The tombstone is the last word of the log."""
+def test_deleted_group_stays_deleted_after_failover() -> None:
     desk = Desk()
     desk.commit(5)
     [(_, error)] = desk.carry_out(desk.coordinator.delete_groups(["g"]))
@@ -60,8 +58,7 @@ def test_only_empty_groups_are_deleted() -> None:
     )
 
 
-def test_offsets_of_topics_that_are_gone_go_with_them() -> None:
-    """In every group; a topic of the same name begins anew."""
+def test_topic_deletion_removes_its_offsets_from_every_group() -> None:
     desk = Desk()
     desk.commit(5)
     desk.commit(6, topic="u")
@@ -74,7 +71,7 @@ def test_offsets_of_topics_that_are_gone_go_with_them() -> None:
     )
 
 
-def test_offsets_of_a_new_topic_stay_when_its_namesake_goes() -> None:
+def test_topic_deletion_keeps_the_offsets_of_a_recreated_topic() -> None:
     """They have another topic id than the deleted topic."""
     desk = Desk()
     old, new = UUID(int=1), UUID(int=2)
@@ -91,8 +88,7 @@ def test_offsets_of_a_new_topic_stay_when_its_namesake_goes() -> None:
     assert [desk.committed(group_id=each) for each in "ghi"] == [None, 5, None]
 
 
-def test_groups_are_listed_by_state_and_type() -> None:
-    """As ListGroups shows them; who only commits has no protocol type."""
+def test_list_groups_shows_state_and_type() -> None:
     desk = Desk()
     desk.stable(None)
     desk.commit(5, group_id="h")
@@ -102,7 +98,7 @@ def test_groups_are_listed_by_state_and_type() -> None:
     )
 
 
-def test_subscriptions_are_shown_of_a_stable_group() -> None:
+def test_describe_shows_member_metadata_only_for_a_stable_group() -> None:
     """In between, a member's metadata may be of either protocol, so none is shown."""
     desk = Desk()
     [member] = desk.stable(None)
@@ -123,8 +119,7 @@ def test_subscriptions_are_shown_of_a_stable_group() -> None:
     assert [each.metadata for each in shown.members] == [b"", b""]
 
 
-def test_group_that_is_not_there_cannot_be_described() -> None:
-    """GROUP_ID_NOT_FOUND; older versions make "Dead" of it (KIP-1043)."""
+def test_describing_a_missing_group_gets_group_id_not_found() -> None:
     with pytest.raises(KafkaError) as caught:
         Desk().coordinator.describe_group("g")
     assert caught.value.code == ErrorCode.GROUP_ID_NOT_FOUND

@@ -1,4 +1,4 @@
-"""A group changes its protocol while it has members: up, down, and not at all."""
+"""Online upgrade and downgrade between classic groups and consumer groups."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ CLASSIC = (GroupProtocol("range", subscription("t")),)
 
 
 def classic_group(desk: ConsumerDesk, *shares: tuple[int, ...]) -> list[ClassicReader]:
-    """Let a classic group come to rest whose members have these partitions."""
+    """Form a stable classic group whose members own the given partitions."""
     joined = desk.join_all(*[None for _ in shares], speaks=CLASSIC)
     given = {
         each.member_id: assignment_bytes(1, [("t", share)])
@@ -39,7 +39,6 @@ def classic_group(desk: ConsumerDesk, *shares: tuple[int, ...]) -> list[ClassicR
 
 
 def test_classic_group_is_upgraded_by_the_first_heartbeat() -> None:
-    """Its members keep what they have until they hear of the rebalance with a heartbeat."""
     desk = ConsumerDesk()
     first, second = classic_group(desk, (0, 1), (2, 3))
     newcomer = desk.join_new("n")
@@ -56,8 +55,7 @@ def test_classic_group_is_upgraded_by_the_first_heartbeat() -> None:
     assert all(shares)
 
 
-def test_upgrade_is_all_in_the_log() -> None:
-    """The classic group is deleted in the same batch; another coordinator goes on."""
+def test_group_upgrade_survives_failover() -> None:
     desk = ConsumerDesk()
     first, _ = classic_group(desk, (0, 1), (2, 3))
     written = len(desk.log)
@@ -69,8 +67,7 @@ def test_upgrade_is_all_in_the_log() -> None:
     assert first.beat() == ErrorCode.REBALANCE_IN_PROGRESS
 
 
-def test_rebalancing_classic_group_is_told_to_join_anew() -> None:
-    """A member that waits for JoinGroup gets REBALANCE_IN_PROGRESS."""
+def test_upgrade_fails_pending_joins_with_rebalance_in_progress() -> None:
     desk = ConsumerDesk()
     first, _ = classic_group(desk, (0, 1), (2, 3))
     waiting = desk.join(first.member_id, speaks=(GroupProtocol("range", subscription("u")),))
@@ -89,8 +86,8 @@ def test_group_that_has_no_generation_yet_is_upgraded() -> None:
     assert newcomer.epoch == 1
 
 
-def test_partition_that_was_given_twice_stays_with_the_first() -> None:
-    """A client's assignor may err; a group of the consumer protocol may not."""
+def test_upgrade_gives_a_doubly_assigned_partition_to_its_first_owner() -> None:
+    """A client-side assignor can assign a partition twice, but a consumer group must not."""
     desk = ConsumerDesk()
     first, second = classic_group(desk, (0, 1), (1, 2))
     desk.join_new("n")
@@ -100,8 +97,7 @@ def test_partition_that_was_given_twice_stays_with_the_first() -> None:
 
 
 @pytest.mark.parametrize("reason", ["policy", "protocol", "size", "subscription", "user data"])
-def test_what_cannot_be_upgraded_stays_classic(reason: str) -> None:
-    """GROUP_ID_NOT_FOUND, as for any classic group."""
+def test_group_that_cannot_be_upgraded_stays_classic(reason: str) -> None:
     desk = ConsumerDesk()
     if reason == "policy":
         desk.limits_consumer(upgrades=False)
@@ -121,8 +117,7 @@ def test_what_cannot_be_upgraded_stays_classic(reason: str) -> None:
     assert desk.group().members
 
 
-def test_last_member_of_the_consumer_protocol_leaves_a_classic_group() -> None:
-    """Its members rebalance the way they know."""
+def test_group_is_downgraded_when_the_last_consumer_protocol_member_leaves() -> None:
     desk, reader, classic = mixed()
     epoch = desk.consumers().epoch
     reader.leave()
@@ -136,8 +131,7 @@ def test_last_member_of_the_consumer_protocol_leaves_a_classic_group() -> None:
     assert again.leader == classic.member_id
 
 
-def test_downgrade_is_all_in_the_log() -> None:
-    """Another coordinator finds a stable classic group, with what was meant for each."""
+def test_group_downgrade_survives_failover() -> None:
     desk, reader, classic = mixed()
     written = len(desk.log)
     reader.leave()
@@ -151,8 +145,7 @@ def test_downgrade_is_all_in_the_log() -> None:
     )
 
 
-def test_silent_member_of_the_consumer_protocol_leaves_a_classic_group() -> None:
-    """Whether it says so or not."""
+def test_group_is_downgraded_when_the_last_consumer_protocol_member_expires() -> None:
     desk, _, classic = mixed()
     assert classic.joined is not None
     for _ in range(9):
@@ -162,8 +155,8 @@ def test_silent_member_of_the_consumer_protocol_leaves_a_classic_group() -> None
     assert list(desk.group().members) == [classic.member_id]
 
 
-def test_group_is_not_downgraded_where_that_is_off() -> None:
-    """The classic member goes on as it is. As in Kafka 4.4, only a join leads to a new assignment."""
+def test_group_is_not_downgraded_if_the_policy_forbids_it() -> None:
+    """As in Kafka 4.4, the classic member gets a new assignment only when it rejoins."""
     desk, reader, classic = mixed()
     desk.limits_consumer(downgrades=False)
     reader.leave()
@@ -173,8 +166,7 @@ def test_group_is_not_downgraded_where_that_is_off() -> None:
     assert desk.consumers().classic_count == 1
 
 
-def test_group_is_not_downgraded_beyond_the_size_of_classic_groups() -> None:
-    """group.max.size."""
+def test_group_larger_than_group_max_size_is_not_downgraded() -> None:
     desk, reader, classic = mixed()
     other = ClassicReader(desk)
     other.join()
@@ -185,8 +177,7 @@ def test_group_is_not_downgraded_beyond_the_size_of_classic_groups() -> None:
     assert classic.beat() == ErrorCode.REBALANCE_IN_PROGRESS
 
 
-def test_last_member_of_all_leaves_an_empty_consumer_group() -> None:
-    """There is nobody to downgrade for."""
+def test_empty_consumer_group_is_not_downgraded() -> None:
     desk, reader, classic = mixed()
     desk.leave(LeavingMember(classic.member_id))
     reader.leave()
@@ -195,7 +186,6 @@ def test_last_member_of_all_leaves_an_empty_consumer_group() -> None:
 
 
 def test_static_member_that_comes_back_as_a_classic_one_downgrades_the_group() -> None:
-    """It takes its former self's place; with the same topics nobody has to join anew."""
     desk = ConsumerDesk()
     reader = desk.join_new("a", instance_id="i")
     classic = ClassicReader(desk)

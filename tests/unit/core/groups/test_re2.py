@@ -1,4 +1,4 @@
-"""Programs of expressions: the time they take is bounded."""
+"""Regex matching takes linear time."""
 
 from __future__ import annotations
 
@@ -29,8 +29,7 @@ def test_nested_repetitions_take_no_exponential_time(
     assert turns <= 250
 
 
-def test_threads_are_not_doubled() -> None:
-    """However many ways lead to a step, it is tried once."""
+def test_matcher_visits_each_state_once_per_position() -> None:
     program = compile_regex("(a|a|a|a)*")
     assert len(program._reached([program._start], "", 0)) == 5
     assert program.matches("a" * 1000)

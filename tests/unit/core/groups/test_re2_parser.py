@@ -100,23 +100,20 @@ REFUSED = [
 
 
 @pytest.mark.parametrize(("regex", "want"), MATCHED)
-def test_whole_texts_match_as_in_re2j(regex: str, want: str) -> None:
-    """Each expression with each text."""
+def test_full_match_results_equal_those_of_re2j(regex: str, want: str) -> None:
     program = compile_regex(regex)
     assert " ".join(text or '""' for text in TEXTS if program.matches(text)) == want
 
 
 @pytest.mark.parametrize(("regex", "want"), REFUSED)
-def test_what_is_no_expression_is_refused_in_the_same_words(regex: str, want: str) -> None:
-    """Python would understand some of them."""
+def test_invalid_regex_is_rejected_with_the_re2j_message(regex: str, want: str) -> None:
     with pytest.raises(RegexError) as refused:
         compile_regex(regex)
     assert str(refused.value) == want
 
 
 @given(st.text(alphabet="ab()[]{}|*+?^$.\\-,:0123dpQELi<>P!=_é", max_size=12))
-def test_any_text_is_read_or_refused(regex: str) -> None:
-    """Nothing else comes of it."""
+def test_arbitrary_pattern_compiles_or_raises_regex_error(regex: str) -> None:
     try:
         program = compile_regex(regex)
     except RegexError:
@@ -127,8 +124,7 @@ def test_any_text_is_read_or_refused(regex: str) -> None:
 @pytest.mark.parametrize(
     "regex", ["(" * 500 + ")" * 500, "(a{1000}){1000}", "((a{99}){99}){99}"]
 )
-def test_what_would_be_too_large_is_refused(regex: str) -> None:
-    """Depth and size of a program are bounded."""
+def test_oversized_or_deeply_nested_regex_is_rejected(regex: str) -> None:
     with pytest.raises(RegexError):
         compile_regex(regex)
 
@@ -155,15 +151,14 @@ def test_long_list_of_topics_is_accepted() -> None:
     ],
     ids=["length", "repetitions", "alternatives", "empty groups", "stacked repetitions"],
 )
-def test_message_names_the_limit(regex: str, reason: str) -> None:
-    """An expression that is only too large is not called invalid."""
+def test_oversized_regex_error_names_the_limit(regex: str, reason: str) -> None:
     with pytest.raises(RegexError, match=reason):
         compile_regex(regex)
 
 
 @given(st.lists(st.text(alphabet="ab-\n", max_size=4), max_size=8))
 def test_earlier_texts_do_not_change_a_match(texts: list[str]) -> None:
-    """A program remembers moves, which can depend on the character before."""
+    """The matcher caches transitions, which can depend on the previous character."""
     regex = r"(?sm).*\ba.?$.*"
     used = compile_regex(regex)
     assert [used.matches(each) for each in texts] == [

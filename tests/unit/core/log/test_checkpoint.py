@@ -6,8 +6,7 @@ from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 from minikafka.core.log.storage import MemoryStorage
 
 
-def test_what_is_written_survives_a_power_loss() -> None:
-    """On return the new text is durable, and replaces the old."""
+def test_checkpoint_survives_a_power_loss() -> None:
     storage = MemoryStorage()
     assert read_checkpoint(storage, "a/state") is None
     for text in ("first", "2"):

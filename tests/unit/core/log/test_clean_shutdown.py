@@ -16,7 +16,7 @@ NAME = ".kafka_cleanshutdown"
 LOGS = {"orders-0": LogExtent(3, 4, 500, 2**32 - 1)}
 
 
-def test_record_is_durable_until_it_is_deleted() -> None:
+def test_clean_shutdown_file_and_its_deletion_survive_a_power_loss() -> None:
     """KIP-966: after the next start, the record must not come back."""
     storage = MemoryStorage()
     write_clean_shutdown(storage, 17, LOGS)
@@ -30,8 +30,7 @@ def test_record_is_durable_until_it_is_deleted() -> None:
     assert storage.list("") == []
 
 
-def test_record_of_the_first_release_is_read() -> None:
-    """Release 0.1.0 wrote no logs."""
+def test_clean_shutdown_file_of_release_0_1_0_is_readable() -> None:
     storage = MemoryStorage()
     storage.append(NAME, b'{"version": 0, "brokerEpoch": 5}')
     record = read_clean_shutdown(storage)
@@ -43,8 +42,7 @@ def test_record_of_the_first_release_is_read() -> None:
     "text",
     [b"?", b"\xff", b"{}", b'{"version": 9, "brokerEpoch": 1}', b'{"version": 0}', b"[]"],
 )
-def test_unreadable_record_counts_as_unclean(text: bytes) -> None:
-    """A broker that cannot prove a clean shutdown had an unclean one."""
+def test_unreadable_clean_shutdown_file_means_unclean_shutdown(text: bytes) -> None:
     storage = MemoryStorage()
     storage.append(NAME, text)
     assert read_clean_shutdown(storage) is None

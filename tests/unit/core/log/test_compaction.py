@@ -55,8 +55,7 @@ def content(log: PartitionLog) -> list[tuple[Offset, str, str | None]]:
 
 
 @pytest.mark.parametrize("codec", [Codec.NONE, Codec.ZSTD])
-def test_only_the_newest_record_of_each_key_stays_at_its_offset(codec: Codec) -> None:
-    """Within a batch and across segments; the rest of a batch keeps its place."""
+def test_compaction_keeps_the_latest_record_of_each_key_at_its_offset(codec: Codec) -> None:
     log = compacted_log()
     put(log, ("a", "1"), ("b", "1"), ("a", "2"), codec=codec)
     put(log, ("c", "1"), codec=codec)
@@ -68,8 +67,7 @@ def test_only_the_newest_record_of_each_key_stays_at_its_offset(codec: Codec) ->
     assert (log.log_start_offset, log.log_end_offset) == (0, 6)
 
 
-def test_batch_that_keeps_all_is_the_same_bytes() -> None:
-    """Nothing is written anew that need not be."""
+def test_fully_retained_batch_is_not_rewritten() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     before = next(iter(log.batches()))
@@ -77,8 +75,7 @@ def test_batch_that_keeps_all_is_the_same_bytes() -> None:
     assert next(iter(log.batches())) is before
 
 
-def test_reads_step_over_gaps() -> None:
-    """A read at an offset that compaction removed returns the next remaining batch."""
+def test_read_at_a_compacted_offset_returns_the_next_batch() -> None:
     log = compacted_log()
     for number in range(5):
         put(log, ("k" if number < 4 else "last", str(number)))
@@ -94,8 +91,7 @@ def test_reads_step_over_gaps() -> None:
     assert [batch.base_offset for batch in log.read(4, 10**6, 5, at_least_one=True)[0]] == [4]
 
 
-def test_reads_go_on_behind_a_segment_that_has_lost_its_end() -> None:
-    """A reader that stands there gets what comes next, not nothing for ever."""
+def test_read_in_a_compacted_segment_tail_continues_in_the_next_segment() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("k", "1"))
@@ -107,8 +103,8 @@ def test_reads_go_on_behind_a_segment_that_has_lost_its_end() -> None:
         assert [batch.base_offset for batch in found.batches] == [3]
 
 
-def test_what_was_compacted_is_known_to_be_committed_after_a_restart() -> None:
-    """Compacted offsets count as committed after a restart, so no gap can be truncated."""
+def test_compacted_offsets_count_as_committed_after_a_restart() -> None:
+    """This keeps a truncation from ending inside a gap."""
     storage = MemoryStorage()
     log = compacted_log(storage)
     put(log, ("a", "1"))
@@ -119,7 +115,7 @@ def test_what_was_compacted_is_known_to_be_committed_after_a_restart() -> None:
     assert compacted_log(storage).high_watermark == log.gaps_below == 3
 
 
-def test_follower_allows_gaps_no_further_than_it_has_copied() -> None:
+def test_follower_treats_only_offsets_up_to_its_last_gap_as_committed() -> None:
     """Records that a follower copies after the gaps stay uncommitted after a restart."""
     leader = compacted_log()
     for number in range(3):
@@ -135,8 +131,8 @@ def test_follower_allows_gaps_no_further_than_it_has_copied() -> None:
     assert compacted_log(storage).high_watermark == 3
 
 
-def test_what_is_not_committed_neither_goes_nor_counts() -> None:
-    """A newer record that may yet be truncated makes none superfluous."""
+def test_compaction_ignores_records_above_the_high_watermark() -> None:
+    """A newer record can still be truncated, so it must not replace an older one."""
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("b", "1"))
@@ -151,8 +147,7 @@ def test_what_is_not_committed_neither_goes_nor_counts() -> None:
     assert content(log) == [(1, "b", "1"), (2, "a", "2")]
 
 
-def test_active_segment_is_left_alone() -> None:
-    """It is compacted once it is closed, and its keys count only then."""
+def test_active_segment_is_not_compacted() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     log.append_as_leader(build_batch([DecodedRecord(0, 1, b"a", b"2")]), 0, now_timestamp_ms=0)
@@ -161,8 +156,7 @@ def test_active_segment_is_left_alone() -> None:
     assert [value for _, _, value in content(log)] == ["1", "2"]
 
 
-def test_tombstone_goes_after_its_delete_horizon() -> None:
-    """It deletes at once, and is kept delete.retention.ms from the first compaction on."""
+def test_tombstone_is_removed_after_its_delete_horizon() -> None:
     log = compacted_log(delete_retention_ms=500)
     put(log, ("a", "1"))
     put(log, ("a", None))
@@ -180,7 +174,7 @@ def test_tombstone_goes_after_its_delete_horizon() -> None:
     assert content(log) == [(2, "b", "1"), (3, "c", "1"), (4, "d", "1")]
 
 
-def test_records_without_a_key_go() -> None:
+def test_compaction_removes_records_without_a_key() -> None:
     """They are from before the topic was compacted."""
     log = compacted_log()
     log.append_as_leader(build_batch([DecodedRecord(0, 1, None, b"v")]), 0, now_timestamp_ms=0)
@@ -189,8 +183,7 @@ def test_records_without_a_key_go() -> None:
     assert content(log) == [(1, "a", "1")]
 
 
-def test_log_is_sound_without_the_batch_that_began_its_epoch() -> None:
-    """All that was compacted is gone, and what lies behind it goes on in the same epoch."""
+def test_epoch_keeps_its_start_offset_after_its_first_batch_is_compacted() -> None:
     log = compacted_log()
     log.append_as_leader(build_batch([DecodedRecord(0, 1, None, b"v")]), 0, now_timestamp_ms=0)
     log.roll()
@@ -201,7 +194,7 @@ def test_log_is_sound_without_the_batch_that_began_its_epoch() -> None:
     assert log.epochs.entries == [(0, 0)]
 
 
-def test_last_batch_of_a_producer_stays_without_records_until_it_expires() -> None:
+def test_last_batch_of_a_producer_is_kept_empty_until_the_producer_expires() -> None:
     """Its sequence number outlives its records."""
     log = compacted_log()
     put(log, ("a", "1"), producer_id=7, producer_epoch=1, base_sequence=4)
@@ -216,8 +209,8 @@ def test_last_batch_of_a_producer_stays_without_records_until_it_expires() -> No
     assert [batch.base_offset for batch in log.batches()] == [2]
 
 
-def test_batch_without_records_is_uncompressed() -> None:
-    """Clients cannot decompress nothing, and neither can the next pass."""
+def test_emptied_batch_is_stored_uncompressed() -> None:
+    """Neither clients nor the cleaner can decompress zero bytes."""
     log = compacted_log()
     put(log, ("a", "1"), producer_id=7, producer_epoch=1, base_sequence=4, codec=Codec.SNAPPY)
     put(log, ("a", "2"))
@@ -236,7 +229,7 @@ def test_compressed_batch_without_records_is_read() -> None:
 
 
 def test_last_batch_of_the_log_stays_even_without_records() -> None:
-    """A follower that copies the log could not come to its end else, and never be in sync."""
+    """Otherwise a follower could never reach the log end offset."""
     log = compacted_log(delete_retention_ms=500)
     put(log, ("a", "1"))
     put(log, ("a", None))
@@ -247,8 +240,7 @@ def test_last_batch_of_the_log_stays_even_without_records() -> None:
     assert [(batch.last_offset, batch.record_count) for batch in log.batches()] == [(1, 0)]
 
 
-def test_small_segments_become_one() -> None:
-    """As many neighbours as fit into segment.bytes; their files go."""
+def test_compaction_merges_small_segments() -> None:
     storage = MemoryStorage()
     log = compacted_log(storage, segment_bytes=200)
     for number in range(8):
@@ -262,8 +254,7 @@ def test_small_segments_become_one() -> None:
     assert [offset for offset, _, _ in content(log)] == [4, 5, 6, 7]
 
 
-def test_min_compaction_lag_keeps_the_young() -> None:
-    """Nobody who reads within that time misses a record."""
+def test_min_compaction_lag_protects_recent_records() -> None:
     log = compacted_log(min_compaction_lag_ms=500)
     put(log, ("a", "1"))
     put(log, ("a", "2"))
@@ -271,8 +262,7 @@ def test_min_compaction_lag_keeps_the_young() -> None:
     assert backlog(log, 1_500).segments == 2
 
 
-def test_log_is_due_by_its_share_of_what_is_new_or_by_time() -> None:
-    """min.cleanable.dirty.ratio, or max.compaction.lag.ms when something has waited too long."""
+def test_compaction_is_due_by_dirty_ratio_or_max_compaction_lag() -> None:
     log = compacted_log(max_compaction_lag_ms=10_000)
     assert not backlog(log, 0).is_due(0.0)
     put(log, ("a", "1"))
@@ -287,8 +277,7 @@ def test_log_is_due_by_its_share_of_what_is_new_or_by_time() -> None:
     assert backlog(log, 11_001).is_due(0.5)
 
 
-def test_second_pass_compacts_what_the_first_one_left() -> None:
-    """Older records go for newer keys, though the newer ones alone are new."""
+def test_new_key_removes_its_older_record_from_a_clean_segment() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("b", "1"))
@@ -298,8 +287,8 @@ def test_second_pass_compacts_what_the_first_one_left() -> None:
     assert content(log) == [(1, "b", "1"), (2, "a", "2")]
 
 
-def test_compacted_log_is_found_again_with_its_gaps_and_epochs() -> None:
-    """An epoch whose records are all gone is still known, so nobody is told a wrong end of it."""
+def test_compacted_log_keeps_its_gaps_and_epochs_after_a_restart() -> None:
+    """Divergence checks need an epoch even after all its records are gone."""
     storage = MemoryStorage()
     log = compacted_log(storage)
     put(log, ("a", "1"), epoch=1)
@@ -353,8 +342,7 @@ def test_copied_epoch_keeps_its_start_if_the_follower_compacts_it() -> None:
 
 
 @pytest.mark.parametrize("steps", range(6))
-def test_crash_in_the_middle_leaves_the_old_or_the_new(steps: int) -> None:
-    """Whatever had reached the disk: no newest record is lost, and the log opens."""
+def test_crash_during_compaction_keeps_the_latest_record_of_each_key(steps: int) -> None:
     storage = _Dying(steps)
     log = compacted_log(storage, segment_bytes=200)
     for number in range(6):
@@ -405,7 +393,7 @@ class _Dying(MemoryStorage):
         super().fsync(name)
 
 
-def test_what_was_truncated_away_meanwhile_is_not_replaced() -> None:
+def test_compaction_does_not_restore_concurrently_truncated_records() -> None:
     """Compaction goes on over many turns; an unclean election may cut the log in between."""
     log = compacted_log()
     for number in range(4):
@@ -420,8 +408,7 @@ def test_what_was_truncated_away_meanwhile_is_not_replaced() -> None:
     assert log.compacted_to <= 2
 
 
-def test_truncation_below_a_gap_forgets_what_was_behind() -> None:
-    """The offsets are written anew, without gaps and in other epochs."""
+def test_truncation_below_a_gap_drops_later_gaps_and_epochs() -> None:
     storage = MemoryStorage()
     log = compacted_log(storage)
     put(log, ("a", "1"), epoch=1)
@@ -437,8 +424,7 @@ def test_truncation_below_a_gap_forgets_what_was_behind() -> None:
         assert each.gaps_below == 1
 
 
-def test_follower_takes_a_compacted_log_over_and_finds_it_again() -> None:
-    """With its gaps, which lie below the leader's watermark; above there may be none."""
+def test_follower_replicates_a_compacted_log_and_recovers_it() -> None:
     leader = compacted_log()
     for number in range(4):
         put(leader, ("k", str(number)), epoch=number)

@@ -53,7 +53,6 @@ def compacted(
 
 
 def test_an_aborted_record_is_dropped_and_hides_no_committed_one() -> None:
-    """However new it is; its marker stays."""
     log = open_log(cleanup_policy=("compact",))
     put(log, b"a", b"old")
     put(log, b"a", b"aborted", 1)
@@ -63,8 +62,7 @@ def test_an_aborted_record_is_dropped_and_hides_no_committed_one() -> None:
     assert [batch.base_offset for batch in log.batches() if batch.is_control] == [3]
 
 
-def test_a_committed_record_takes_the_place_of_an_older_one() -> None:
-    """As one that was written outside of transactions."""
+def test_committed_transactional_record_replaces_an_older_record() -> None:
     log = open_log(cleanup_policy=("compact",))
     put(log, b"a", b"old")
     put(log, b"a", b"new", 1)
@@ -72,8 +70,7 @@ def test_a_committed_record_takes_the_place_of_an_older_one() -> None:
     assert compacted(log) == [(b"a", b"new")]
 
 
-def test_nothing_behind_an_open_transaction_is_compacted() -> None:
-    """Whether its records count is not decided."""
+def test_compaction_stops_at_the_last_stable_offset() -> None:
     log = open_log(cleanup_policy=("compact",))
     put(log, b"a", b"1")
     put(log, b"a", b"2")
@@ -82,8 +79,7 @@ def test_nothing_behind_an_open_transaction_is_compacted() -> None:
     assert compacted(log) == [(b"a", b"2"), (b"a", b"open"), (b"a", b"3")]
 
 
-def test_the_last_batch_of_a_producer_outlives_its_marker() -> None:
-    """Compaction keeps a producer's last batch, so its sequence is known after a restart."""
+def test_producer_sequence_survives_compaction_and_restart() -> None:
     storage = MemoryStorage()
     log = open_log(storage, cleanup_policy=("compact",))
     put(log, b"a", b"1", 1)
@@ -95,7 +91,7 @@ def test_the_last_batch_of_a_producer_outlives_its_marker() -> None:
 
 
 def markers(log: PartitionLog) -> list[int]:
-    """Return the offsets of the markers that say something."""
+    """Return the offsets of the control batches that still have their marker."""
     return [each.base_offset for each in log.batches() if each.is_control and each.record_count]
 
 
@@ -111,7 +107,7 @@ def superseded(*, committed: bool = True) -> PartitionLog:
 
 
 @pytest.mark.parametrize("committed", [True, False])
-def test_a_marker_goes_delete_retention_ms_after_its_transaction(committed: bool) -> None:
+def test_marker_is_removed_delete_retention_ms_after_its_records(committed: bool) -> None:
     """The pass that takes the last record leaves it; the next one gives it a horizon (KIP-534)."""
     log = superseded(committed=committed)
     for now_ms in (0, 10, 109):
@@ -123,8 +119,7 @@ def test_a_marker_goes_delete_retention_ms_after_its_transaction(committed: bool
     assert markers(log) == [3]
 
 
-def test_a_marker_stays_while_some_record_of_its_transaction_does() -> None:
-    """Readers would wait for the end of it."""
+def test_marker_is_kept_while_its_transaction_has_records() -> None:
     log = open_log(cleanup_policy=("compact",), delete_retention_ms=0)
     put(log, b"a", b"1", 1)
     put(log, b"b", b"1", 1)
@@ -139,7 +134,7 @@ def test_a_marker_stays_while_some_record_of_its_transaction_does() -> None:
 
 
 def test_the_last_marker_of_a_producer_stays_until_it_expires() -> None:
-    """A start knows from it which epoch is over; there are no records to know that from."""
+    """After a restart, the marker is the only source of the producer's epoch."""
     log = open_log(cleanup_policy=("compact",), delete_retention_ms=0)
     end(log, 1, committed=False)
     put(log, b"a", b"1")
@@ -151,8 +146,8 @@ def test_the_last_marker_of_a_producer_stays_until_it_expires() -> None:
     assert markers(log) == []
 
 
-def test_no_reader_is_told_of_an_abort_that_only_its_marker_is_left_of() -> None:
-    """It would take what the producer has written since for aborted, once the marker is gone."""
+def test_fully_compacted_abort_is_not_reported_to_consumers() -> None:
+    """Once the marker is gone, a consumer would treat the producer's later records as aborted."""
     log = superseded(committed=False)
     transactions = log.producers.transactions
     compacted(log)
@@ -161,8 +156,7 @@ def test_no_reader_is_told_of_an_abort_that_only_its_marker_is_left_of() -> None
     assert transactions.aborted_within(0, log.log_end_offset) == []
 
 
-def test_what_a_start_finds_is_what_compaction_has_left() -> None:
-    """Producer state is recovered correctly even if compaction has removed earlier markers."""
+def test_producer_state_is_recovered_after_markers_are_compacted() -> None:
     storage = MemoryStorage()
     log = open_log(storage, cleanup_policy=("compact",), delete_retention_ms=0)
     for value in (b"1", b"2", b"3"):

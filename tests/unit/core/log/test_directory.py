@@ -14,8 +14,7 @@ ONE, OTHER = UUID(int=1), UUID(int=2)
 LOG = "orders-0"
 
 
-def test_same_topic_finds_its_files_again() -> None:
-    """A restart keeps what the topic has written."""
+def test_directory_with_the_same_topic_id_keeps_its_files() -> None:
     storage = MemoryStorage()
     claim_directory(storage, LOG, ONE)
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
@@ -23,8 +22,8 @@ def test_same_topic_finds_its_files_again() -> None:
     assert storage.size(f"{LOG}/00000000000000000000.log") == 7
 
 
-def test_files_of_a_topic_of_the_same_name_are_deleted() -> None:
-    """A topic made anew must not serve its namesake's records (KIP-516)."""
+def test_directory_with_another_topic_id_is_emptied() -> None:
+    """A recreated topic must not serve the records of the deleted topic (KIP-516)."""
     storage = MemoryStorage()
     claim_directory(storage, LOG, ONE)
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
@@ -32,8 +31,7 @@ def test_files_of_a_topic_of_the_same_name_are_deleted() -> None:
     assert storage.list(f"{LOG}/") == [f"{LOG}/partition.metadata"]
 
 
-def test_claim_outlasts_a_power_loss() -> None:
-    """Whose the directory is, is durable before anything is written into it."""
+def test_partition_metadata_file_survives_a_power_loss() -> None:
     storage = MemoryStorage()
     claim_directory(storage, LOG, ONE)
     storage.lose_unflushed()
@@ -55,7 +53,7 @@ def test_unreadable_topic_id_deletes_nothing(text: bytes) -> None:
     assert storage.size(f"{LOG}/00000000000000000000.log") == 7
 
 
-def test_label_of_release_0_1_0_gets_the_format_of_kafka() -> None:
+def test_partition_metadata_of_release_0_1_0_is_converted_to_kafkas_format() -> None:
     """That release wrote the id in hexadecimal."""
     storage = MemoryStorage()
     storage.append(f"{LOG}/partition.metadata", f"version: 0\ntopic_id: {ONE}".encode())

@@ -26,21 +26,21 @@ END = 50
         (8, (-1, -1)),  # later than ours
     ],
 )
-def test_end_offset_of_an_epoch(epoch: int, answer: tuple[int, int]) -> None:
+def test_end_offset_of_an_epoch_is_the_start_of_the_next_epoch(
+    epoch: int, answer: tuple[int, int]
+) -> None:
     """The largest epoch not above the one asked for, and where the next begins (KIP-279)."""
     assert EpochCache(ENTRIES).end_offset_for(epoch, END) == answer
 
 
-def test_empty_cache_knows_nothing() -> None:
-    """Without entries every answer is unknown."""
+def test_empty_epoch_cache_returns_undefined_epoch_and_offset() -> None:
     cache = EpochCache()
     assert cache.latest_epoch == -1
     assert cache.end_offset_for(0, 5) == (-1, -1)
     assert cache.epoch_of(3) == -1
 
 
-def test_same_epoch_again_is_no_news() -> None:
-    """Each batch of a leader carries its epoch; only the first begins it."""
+def test_assigning_the_same_epoch_again_keeps_its_start_offset() -> None:
     cache = EpochCache()
     assert cache.assign(3, 10)
     assert not cache.assign(3, 12)
@@ -58,7 +58,7 @@ def test_same_epoch_again_is_no_news() -> None:
         (1, 0, [(1, 0)]),
     ],
 )
-def test_contradicting_entries_give_way(
+def test_assign_removes_conflicting_epoch_entries(
     epoch: int, start: int, entries: list[tuple[int, int]]
 ) -> None:
     """Entries stay strictly increasing in epoch and offset (KAFKA-7897)."""
@@ -68,8 +68,7 @@ def test_contradicting_entries_give_way(
     assert cache.latest_epoch == entries[-1][0]
 
 
-def test_impossible_entries_are_a_bug() -> None:
-    """Neither epochs nor offsets are negative."""
+def test_negative_epoch_raises_broker_bug() -> None:
     with pytest.raises(BrokerBug):
         EpochCache().assign(-1, 0)
 
@@ -78,8 +77,9 @@ def test_impossible_entries_are_a_bug() -> None:
     ("end", "entries"),
     [(31, ENTRIES), (30, ENTRIES[:2]), (11, ENTRIES[:2]), (10, ENTRIES[:1]), (0, [])],
 )
-def test_truncation_from_the_end(end: int, entries: list[tuple[int, int]]) -> None:
-    """Epochs that begin at or behind the new end are forgotten."""
+def test_truncate_from_end_drops_epochs_that_start_at_or_after_the_offset(
+    end: int, entries: list[tuple[int, int]]
+) -> None:
     cache = EpochCache(ENTRIES)
     cache.truncate_from_end(end)
     assert cache.entries == entries
@@ -96,15 +96,15 @@ def test_truncation_from_the_end(end: int, entries: list[tuple[int, int]]) -> No
         (45, [(7, 45)]),
     ],
 )
-def test_truncation_from_the_start(start: int, entries: list[tuple[int, int]]) -> None:
-    """The epoch of the new start begins there; those before are forgotten."""
+def test_truncate_from_start_drops_earlier_epochs(
+    start: int, entries: list[tuple[int, int]]
+) -> None:
     cache = EpochCache(ENTRIES)
     cache.truncate_from_start(start)
     assert cache.entries == entries
 
 
-def test_epoch_of_an_offset() -> None:
-    """An offset belongs to the last epoch that begins at or before it."""
+def test_offset_belongs_to_the_last_epoch_that_starts_at_or_before_it() -> None:
     cache = EpochCache(ENTRIES[1:])
     assert [cache.epoch_of(offset) for offset in (9, 10, 29, 30, 99)] == [-1, 4, 4, 7, 7]
 
@@ -125,8 +125,8 @@ def test_follower_truncates_by_epoch_not_by_high_watermark() -> None:
     assert follower.log_end_offset == 2
 
 
-def test_logs_that_parted_after_a_double_power_loss_meet_again() -> None:
-    """KIP-101, second scenario: same offset, other record; the old epoch's one goes."""
+def test_diverged_follower_converges_after_truncating_by_epoch() -> None:
+    """KIP-101, second scenario: after two power losses, an offset holds different records."""
     leader, follower = open_log(), open_log()
     append(leader, epoch=0)
     append(leader, epoch=1)
@@ -139,7 +139,7 @@ def test_logs_that_parted_after_a_double_power_loss_meet_again() -> None:
     assert follower.all_bytes() == leader.all_bytes()
 
 
-def test_fast_leader_changes_need_more_than_one_question() -> None:
+def test_follower_truncates_to_the_end_of_the_largest_common_epoch() -> None:
     """KIP-279: the follower asks again with the epoch that both know.
 
     Leader: epoch 0 at 0, 2 at 10. Follower: 0 at 0, 1 at 5. Asked for 1, the leader answers

@@ -1,4 +1,4 @@
-"""A storage that has failed once takes nothing more."""
+"""FailStopStorage rejects every operation after the first I/O error."""
 
 from __future__ import annotations
 
@@ -34,8 +34,7 @@ class Failing:
         return fail
 
 
-def test_sound_storage_is_passed_through() -> None:
-    """Until something fails it is as if there were nothing between."""
+def test_operations_pass_through_until_the_first_failure() -> None:
     memory = MemoryStorage()
     failures: list[OSError] = []
     storage = FailStopStorage(memory, failures.append)
@@ -53,7 +52,7 @@ def test_sound_storage_is_passed_through() -> None:
 
 @pytest.mark.parametrize("name", CALLS)
 def test_first_failure_is_reported_and_everything_after_it_refused(name: str) -> None:
-    """Nothing may be written behind what was perhaps lost (KAFKA-10778)."""
+    """No data may be written after data that was possibly lost (KAFKA-10778)."""
     failures: list[OSError] = []
     storage = FailStopStorage(Failing(), failures.append)
     for call in (CALLS[name], *CALLS.values()):

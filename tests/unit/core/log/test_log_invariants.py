@@ -77,8 +77,9 @@ def _start_before_files(log: PartitionLog) -> None:
         _start_before_files,
     ],
 )
-def test_broken_log_is_noticed(break_it: Callable[[PartitionLog], None]) -> None:
-    """A sound log passes, and each planted flaw raises BrokerBug."""
+def test_invariant_check_detects_each_planted_inconsistency(
+    break_it: Callable[[PartitionLog], None],
+) -> None:
     log = open_log()
     for epoch in (1, 2, 3):
         append(log, 2, epoch)

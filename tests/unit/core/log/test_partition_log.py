@@ -34,8 +34,7 @@ def test_new_log_is_empty_at_offset_0() -> None:
     assert storage.list("") == ["orders-0/00000000000000000000.log"]
 
 
-def test_leader_gives_dense_offsets_and_its_epoch() -> None:
-    """Each batch begins where the last one ended, and says so in its own bytes."""
+def test_leader_assigns_consecutive_offsets_and_its_epoch() -> None:
     log = open_log()
     for count, base_offset in [(2, 0), (1, 2), (5, 3)]:
         batch = batch_of(*[1_000] * count)
@@ -59,8 +58,7 @@ def test_appended_bytes_are_shared_not_copied() -> None:
     assert log.read(0, ALL, 1, at_least_one=True).batches[0] is batch
 
 
-def test_log_append_time_is_the_brokers() -> None:
-    """With LogAppendTime answer and records carry the time of the append."""
+def test_log_append_time_overwrites_record_timestamps() -> None:
     log = open_log(message_timestamp_type="LogAppendTime")
     batch = batch_of(5, 7)
     info = log.append_as_leader(batch, 0, now_timestamp_ms=99)
@@ -68,8 +66,7 @@ def test_log_append_time_is_the_brokers() -> None:
     assert [record.timestamp_ms for record in decode_records(batch)] == [99, 99]
 
 
-def test_changed_config_counts_for_what_is_appended_next() -> None:
-    """LogAppendTime and the size of segments take effect at once."""
+def test_config_change_applies_to_the_next_append() -> None:
     log = open_log()
     append(log)
     log.configure(log_config(message_timestamp_type="LogAppendTime", segment_bytes=80))
@@ -79,7 +76,6 @@ def test_changed_config_counts_for_what_is_appended_next() -> None:
 
 
 def test_batch_larger_than_a_segment_is_refused() -> None:
-    """It could not lie anywhere (RECORD_LIST_TOO_LARGE); the log stays as it is."""
     log = open_log(segment_bytes=100)
     with pytest.raises(KafkaError) as refused:
         log.append_as_leader(batch_of(value=b"v" * 100), 0, now_timestamp_ms=0)
@@ -89,7 +85,6 @@ def test_batch_larger_than_a_segment_is_refused() -> None:
 
 
 def test_leader_of_an_older_epoch_cannot_append() -> None:
-    """Epochs never fall along a log."""
     log = open_log()
     append(log, epoch=3)
     with pytest.raises(BrokerBug):
@@ -106,7 +101,7 @@ def test_segment_rolls_before_it_exceeds_its_size() -> None:
     log.check_invariants()
 
 
-def test_segment_rolls_when_its_records_span_too_long() -> None:
+def test_segment_rolls_after_segment_ms() -> None:
     """segment.ms is measured from the first batch by the records' times."""
     log = open_log(segment_ms=100)
     for time in (1_000, 1_100, 900, 1_101, 1_150):
@@ -132,15 +127,13 @@ def test_reads_cross_segments() -> None:
 
 
 def test_end_of_a_segment_is_the_start_of_the_next() -> None:
-    """A client that reads from an offset gets the records up to there."""
     log = open_log(segment_bytes=2 * batch_of().size)
     for _ in range(5):
         append(log)
     assert [log.end_of_segment(offset) for offset in range(6)] == [2, 2, 4, 4, 5, 5]
 
 
-def test_follower_takes_over_offsets_and_epochs() -> None:
-    """The same batches make the same log."""
+def test_follower_keeps_the_leaders_offsets_and_epochs() -> None:
     leader, follower = open_log(), open_log()
     for epoch in (0, 0, 2):
         append(leader, 3, epoch)
@@ -152,7 +145,6 @@ def test_follower_takes_over_offsets_and_epochs() -> None:
 
 @pytest.mark.parametrize("base_offset", [0, 1, 3])
 def test_follower_refuses_gaps_and_overlaps(base_offset: int) -> None:
-    """Batches continue at the log end offset or the fetcher has a bug."""
     log = open_log()
     log.append_as_follower([follower_batch(0, 2)])
     with pytest.raises(BrokerBug):
@@ -171,7 +163,6 @@ def test_empty_follower_may_begin_inside_a_batch() -> None:
 
 
 def test_high_watermark_never_goes_back_and_never_passes_the_end() -> None:
-    """It moves only forward, and only over what is there."""
     log = open_log()
     append(log, 5)
     assert log.advance_high_watermark(3)
@@ -182,7 +173,7 @@ def test_high_watermark_never_goes_back_and_never_passes_the_end() -> None:
         log.advance_high_watermark(6)
 
 
-def test_deleted_records_go_with_their_whole_segments_only() -> None:
+def test_advancing_the_log_start_deletes_only_whole_segments() -> None:
     """Inside a batch the log start moves, and the batch stays readable (KIP-107)."""
     storage = MemoryStorage()
     log = open_log(storage, segment_bytes=100)
@@ -200,7 +191,6 @@ def test_deleted_records_go_with_their_whole_segments_only() -> None:
 
 
 def test_records_above_the_high_watermark_cannot_be_deleted() -> None:
-    """They may not even stay (OFFSET_OUT_OF_RANGE)."""
     log = open_log()
     append(log, 4)
     log.advance_high_watermark(2)
@@ -209,8 +199,7 @@ def test_records_above_the_high_watermark_cannot_be_deleted() -> None:
     assert refused.value.code is ErrorCode.OFFSET_OUT_OF_RANGE
 
 
-def test_truncation_takes_the_high_watermark_and_the_epochs_along() -> None:
-    """After a truncation nothing speaks of what is gone."""
+def test_truncation_lowers_the_high_watermark_and_drops_later_epochs() -> None:
     log = open_log(segment_bytes=100)
     for epoch in (0, 0, 1, 2):
         append(log, 2, epoch)
@@ -223,8 +212,7 @@ def test_truncation_takes_the_high_watermark_and_the_epochs_along() -> None:
     log.check_invariants()
 
 
-def test_truncation_inside_a_batch_takes_all_of_it() -> None:
-    """Half a batch cannot be; the log ends before it."""
+def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
     log = open_log()
     append(log, 2)
     append(log, 5)
@@ -233,7 +221,7 @@ def test_truncation_inside_a_batch_takes_all_of_it() -> None:
     assert log.log_end_offset == 2
 
 
-def test_truncation_behind_the_end_still_forgets_an_unused_epoch() -> None:
+def test_truncation_at_the_log_end_drops_an_empty_epoch() -> None:
     """A leader that wrote nothing noted its epoch at the end (KAFKA-10706)."""
     log = open_log()
     append(log, 2, epoch=1)
@@ -243,8 +231,7 @@ def test_truncation_behind_the_end_still_forgets_an_unused_epoch() -> None:
     assert log.epochs.entries == [(1, 0)]
 
 
-def test_truncation_below_the_first_segment_begins_anew() -> None:
-    """There is nothing below it to keep."""
+def test_truncation_below_the_first_segment_restarts_the_log_at_that_offset() -> None:
     log = open_log()
     log.truncate_fully(10)
     append(log, 2)
@@ -253,8 +240,7 @@ def test_truncation_below_the_first_segment_begins_anew() -> None:
     assert (log.log_start_offset, log.log_end_offset) == (4, 4)
 
 
-def test_truncated_and_written_again_is_not_durable() -> None:
-    """Records that replace a flushed tail are not durable until they are flushed too."""
+def test_records_appended_after_truncation_are_not_durable_until_flushed() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 2)
@@ -268,7 +254,7 @@ def test_truncated_and_written_again_is_not_durable() -> None:
 
 
 @pytest.mark.parametrize("follows", [False, True])
-def test_log_is_flushed_after_as_many_records_as_its_config_says(follows: bool) -> None:
+def test_log_is_flushed_every_flush_messages_records(follows: bool) -> None:
     """`flush.messages` counts records, not batches, on the leader and on followers."""
     storage = MemoryStorage()
     log = open_log(storage, flush_messages=3)
@@ -292,8 +278,7 @@ def test_deleted_log_leaves_no_file() -> None:
     assert storage.list("") == ["orders-01/x"]
 
 
-def test_a_duplicate_is_answered_as_what_it_was() -> None:
-    """With its offsets, its largest timestamp and today's log start; nothing is written."""
+def test_duplicate_batch_returns_its_original_offsets_without_an_append() -> None:
     log = open_log()
     append(log, 3)
     log.append_as_leader(producer_batch(0, 2, timestamp_ms=7), 0, now_timestamp_ms=0)
@@ -305,8 +290,7 @@ def test_a_duplicate_is_answered_as_what_it_was() -> None:
     assert log.log_end_offset == 6
 
 
-def test_a_refused_batch_leaves_no_trace() -> None:
-    """Neither in the log nor in what is known of its producer."""
+def test_rejected_batch_changes_neither_log_nor_producer_state() -> None:
     log = open_log()
     log.append_as_leader(producer_batch(0), 0, now_timestamp_ms=0)
     for batch in (producer_batch(2), producer_batch(0, epoch=-1)):
@@ -316,8 +300,8 @@ def test_a_refused_batch_leaves_no_trace() -> None:
     log.check_invariants()
 
 
-def test_a_batch_that_could_not_be_written_is_not_known() -> None:
-    """The retry is not taken for a duplicate (KAFKA-6683)."""
+def test_failed_write_does_not_update_producer_state() -> None:
+    """Otherwise the retry would look like a duplicate (KAFKA-6683)."""
     broken = False
 
     class FullDisk(MemoryStorage):
@@ -335,8 +319,7 @@ def test_a_batch_that_could_not_be_written_is_not_known() -> None:
     assert log.producers.entries == {}
 
 
-def test_followers_know_the_producers_of_their_leader() -> None:
-    """A follower tracks producer state, so it detects a duplicate after a failover."""
+def test_promoted_follower_detects_duplicate_batches() -> None:
     leader, follower = open_log(), open_log()
     for sequence in range(3):
         leader.append_as_leader(producer_batch(sequence), 0, now_timestamp_ms=0)
@@ -345,8 +328,7 @@ def test_followers_know_the_producers_of_their_leader() -> None:
     assert (again.base_offset, again.duplicate) == (1, True)
 
 
-def test_a_start_finds_the_producers_in_the_log() -> None:
-    """Those of its batches; who wrote only what was deleted is not known any more."""
+def test_restart_rebuilds_producer_state_from_the_remaining_batches() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     log.append_as_leader(producer_batch(0, producer_id=2), 0, now_timestamp_ms=0)
@@ -360,8 +342,7 @@ def test_a_start_finds_the_producers_in_the_log() -> None:
     assert list(again.producers.entries) == [1]
 
 
-def test_what_was_cut_off_is_forgotten() -> None:
-    """The sequence is next again that was truncated; all is where the log begins anew."""
+def test_truncation_rolls_back_producer_state() -> None:
     log = open_log()
     for sequence in range(3):
         log.append_as_leader(producer_batch(sequence), 0, now_timestamp_ms=0)

@@ -20,7 +20,7 @@ Heard = list[tuple[str, int, int, int]]
 
 
 class Listener:
-    """Notes what it hears with the log end and the high watermark of that moment."""
+    """Records each event with the log end offset and high watermark at that time."""
 
     def __init__(self) -> None:
         self.heard: Heard = []
@@ -29,37 +29,31 @@ class Listener:
         self.heard.append((what, number, log.log_end_offset, log.high_watermark))
 
     def opened(self, log: PartitionLog) -> None:
-        """Hear of a log."""
         self._note("opened", log.config.segment_bytes, log)
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
-        """Hear of batches."""
         self._note("appended", len(batches), log)
 
     def truncated(self, log: PartitionLog, old_end: int) -> None:
-        """Hear of a cut."""
         self._note("truncated", old_end, log)
 
     def watermark_moved(self, log: PartitionLog, old: int) -> None:
-        """Hear of a watermark."""
         self._note("watermark", old, log)
 
     def strays_deleted(self, names: Sequence[str]) -> None:
-        """Note the names."""
         self.heard.append(("strays_deleted", len(names), 0, 0))
 
     def deleted(self, log: PartitionLog) -> None:
-        """Hear that it is gone."""
         self._note("deleted", 0, log)
 
     def take(self) -> Heard:
-        """Return what was heard since the last time."""
+        """Return the events since the last call."""
         heard, self.heard = self.heard, []
         return heard
 
 
 def opened(storage: Storage) -> tuple[PartitionLog, Listener]:
-    """Return a log that is listened to, and who listens."""
+    """Return a log and its observer."""
     listener = Listener()
     log = PartitionLog(
         PARTITION,
@@ -72,8 +66,7 @@ def opened(storage: Storage) -> tuple[PartitionLog, Listener]:
     return log, listener
 
 
-def test_opening_is_heard_once_it_is_complete() -> None:
-    """New or taken over, the log has its end and its config by then."""
+def test_observer_is_notified_after_the_log_is_opened() -> None:
     storage = MemoryStorage()
     log, listener = opened(storage)
     assert listener.take() == [("opened", 1_000, 0, 0)]
@@ -82,8 +75,7 @@ def test_opening_is_heard_once_it_is_complete() -> None:
     assert listener.take() == [("opened", 1_000, 3, 0)]
 
 
-def test_appends_are_heard_of_leader_and_follower() -> None:
-    """Batches of one call are told together; of none, nothing."""
+def test_observer_is_notified_of_leader_and_follower_appends() -> None:
     log, listener = opened(MemoryStorage())
     listener.take()
     log.append_as_leader(batch_of(1, 2), 0, now_timestamp_ms=0)
@@ -92,8 +84,7 @@ def test_appends_are_heard_of_leader_and_follower() -> None:
     assert listener.take() == [("appended", 1, 2, 0), ("appended", 2, 4, 0)]
 
 
-def test_watermark_is_heard_where_it_moves() -> None:
-    """With the old one; standing still is no news."""
+def test_observer_is_notified_only_when_the_high_watermark_advances() -> None:
     log, listener = opened(MemoryStorage())
     append(log, 3)
     listener.take()
@@ -103,8 +94,7 @@ def test_watermark_is_heard_where_it_moves() -> None:
     assert listener.take() == [("watermark", 0, 3, 2), ("watermark", 2, 3, 3)]
 
 
-def test_truncation_is_heard() -> None:
-    """To the end, where only an epoch can go; to an offset, below the first segment, or wholly."""
+def test_observer_is_notified_of_every_truncation() -> None:
     log, listener = opened(MemoryStorage())
     for _ in range(3):
         append(log, 2)

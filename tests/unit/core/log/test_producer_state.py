@@ -37,14 +37,16 @@ def refusal(states: ProducerStates, batch: Batch, origin: AppendOrigin = CLIENT)
     return ErrorCode(refused.value.code)
 
 
-def test_a_producer_that_is_not_known_begins_anywhere() -> None:
-    """Any epoch and sequence is taken, as what it wrote may be deleted (KIP-360)."""
+def test_unknown_producer_may_start_at_any_sequence() -> None:
+    """Its earlier records may have been deleted (KIP-360)."""
     assert ProducerStates().validate(producer_batch(17, epoch=5), CLIENT) is None
 
 
 @pytest.mark.parametrize("has_own_epochs", [True, False])
-def test_a_transaction_begins_with_the_first_batch_that_arrived(has_own_epochs: bool) -> None:
-    """If that one is refused, those after it are refused as well (KIP-890)."""
+def test_batches_cannot_overtake_the_first_one_awaiting_verification(
+    has_own_epochs: bool,
+) -> None:
+    """KIP-890."""
     states = ProducerStates()
     batches = [producer_batch(each, transactional=True) for each in range(3)]
     for batch in batches:
@@ -70,7 +72,7 @@ def test_a_transaction_with_its_own_epoch_begins_with_sequence_0() -> None:
     assert states.validate(batch, CLIENT) is None
 
 
-def test_a_verification_ends_with_its_transaction() -> None:
+def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
     """A marker of the next epoch belongs to the transaction before it, so it changes nothing."""
     states = ProducerStates([producer_batch(0, transactional=True)])
     first = producer_batch(0, epoch=1, transactional=True)
@@ -82,8 +84,7 @@ def test_a_verification_ends_with_its_transaction() -> None:
     assert not states.verifications
 
 
-def test_an_old_verification_expires() -> None:
-    """With producer.id.expiration.ms, as producers do."""
+def test_verification_state_expires_after_producer_id_expiration() -> None:
     states = ProducerStates()
     states.begin_verification(producer_batch(3, transactional=True), 5, has_own_epochs=False)
     states.remove_expired(104, 100)
@@ -101,24 +102,21 @@ def test_a_duplicate_is_recognized_during_a_verification() -> None:
     assert states.validate(last, CLIENT) is not None
 
 
-def test_batches_follow_each_other() -> None:
-    """The next sequence is the one behind the last record."""
+def test_batch_with_the_next_sequence_is_accepted() -> None:
     states = ProducerStates([producer_batch(0, 3)])
     assert states.validate(producer_batch(3, offset=3), CLIENT) is None
     assert states.entries[1].last_sequence == 2
 
 
 @pytest.mark.parametrize("sequence", [2, 4, 17])
-def test_a_gap_is_out_of_order(sequence: int) -> None:
-    """Neither what comes too early nor a part of what was there is taken."""
+def test_sequence_gap_or_overlap_is_out_of_order(sequence: int) -> None:
     states = ProducerStates([producer_batch(0, 3)])
     batch = producer_batch(sequence, offset=3)
     assert refusal(states, batch) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
 @pytest.mark.parametrize("back", range(5))
-def test_the_last_five_batches_are_known_again(back: int) -> None:
-    """Each is answered as what it was: its offsets and its timestamp."""
+def test_last_five_batches_are_detected_as_duplicates(back: int) -> None:
     batches = [producer_batch(2 * n, 2, offset=2 * n, timestamp_ms=n) for n in range(7)]
     states = ProducerStates(batches)
     sent = producer_batch(12 - 2 * back, 2, offset=99)
@@ -128,43 +126,37 @@ def test_the_last_five_batches_are_known_again(back: int) -> None:
     )
 
 
-def test_an_older_batch_is_out_of_order() -> None:
-    """Of the sixth last nothing is known any more."""
+def test_retry_of_the_sixth_last_batch_is_out_of_order() -> None:
     states = ProducerStates(producer_batch(n, offset=n) for n in range(6))
     again = producer_batch(0, offset=6)
     assert refusal(states, again) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
 def test_a_duplicate_has_the_same_first_and_last_sequence() -> None:
-    """A batch that begins like another and ends elsewhere is none."""
     states = ProducerStates([producer_batch(0, 3)])
     longer = producer_batch(0, 4, offset=3)
     assert refusal(states, longer) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_an_older_epoch_is_over() -> None:
-    """A batch with an older epoch is refused even if it has the next sequence."""
+def test_older_producer_epoch_is_rejected() -> None:
     states = ProducerStates([producer_batch(0, epoch=2)])
     late = producer_batch(1, epoch=1, offset=1)
     assert refusal(states, late) == ErrorCode.INVALID_PRODUCER_EPOCH
 
 
 def test_a_new_epoch_begins_with_sequence_0() -> None:
-    """A new epoch of a known producer is refused unless it begins with sequence 0."""
     states = ProducerStates([producer_batch(0, epoch=2)])
     assert states.validate(producer_batch(0, epoch=3, offset=1), CLIENT) is None
     early = producer_batch(1, epoch=3, offset=1)
     assert refusal(states, early) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_a_new_epoch_forgets_the_batches_of_the_old_one() -> None:
-    """The same sequences again are new batches then."""
+def test_new_producer_epoch_clears_the_duplicate_cache() -> None:
     states = ProducerStates([producer_batch(0), producer_batch(0, epoch=1, offset=1)])
     assert [kept[2] for kept in states.entries[1].batches] == [1]
 
 
-def test_sequences_go_on_from_the_greatest_one_with_0() -> None:
-    """Within a batch and between two."""
+def test_sequence_wraps_around_to_zero() -> None:
     assert last_sequence_of(producer_batch(SEQUENCE_MAX - 1, 4)) == 1
     states = ProducerStates([producer_batch(SEQUENCE_MAX - 1, 2)])
     assert states.validate(producer_batch(0, offset=2), CLIENT) is None
@@ -172,14 +164,12 @@ def test_sequences_go_on_from_the_greatest_one_with_0() -> None:
     assert refusal(states, over) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_producers_do_not_know_each_other() -> None:
-    """Each producer id has its own sequences."""
+def test_sequences_are_tracked_per_producer_id() -> None:
     states = ProducerStates([producer_batch(0, 3)])
     assert states.validate(producer_batch(8, producer_id=2, offset=3), CLIENT) is None
 
 
-def test_coordinators_write_without_sequences() -> None:
-    """Offsets in a transaction have none; the epoch is looked at all the same."""
+def test_coordinator_append_checks_the_epoch_but_not_the_sequence() -> None:
     states = ProducerStates([producer_batch(-1, epoch=2, transactional=True)])
     offsets = producer_batch(-1, epoch=2, offset=1, transactional=True)
     assert states.validate(offsets, COORDINATOR) is None
@@ -187,7 +177,7 @@ def test_coordinators_write_without_sequences() -> None:
     assert refusal(states, late, COORDINATOR) == ErrorCode.INVALID_PRODUCER_EPOCH
 
 
-def test_followers_take_over_what_they_would_refuse() -> None:
+def test_follower_accepts_sequence_gaps() -> None:
     """After truncations and compaction sequences may seem to have gaps there (KAFKA-6003)."""
     states = ProducerStates([producer_batch(0), producer_batch(7, offset=1)])
     assert states.entries[1].last_sequence == 7
@@ -205,7 +195,7 @@ def test_a_transaction_is_open_from_its_first_batch_to_its_marker() -> None:
 
 
 def test_a_marker_of_a_new_epoch_fences_the_old_one() -> None:
-    """Its sequences begin anew then (KIP-890)."""
+    """The new epoch starts at sequence 0 (KIP-890)."""
     states = ProducerStates([producer_batch(0, transactional=True), marker(1, epoch=1)])
     late = producer_batch(1, transactional=True, offset=2)
     assert refusal(states, late) == ErrorCode.INVALID_PRODUCER_EPOCH
@@ -213,15 +203,13 @@ def test_a_marker_of_a_new_epoch_fences_the_old_one() -> None:
     assert states.validate(begin, CLIENT) is None
 
 
-def test_a_batch_outside_an_open_transaction_is_refused() -> None:
-    """Its producer has to end the transaction first."""
+def test_non_transactional_batch_during_a_transaction_is_rejected() -> None:
     states = ProducerStates([producer_batch(0, transactional=True)])
     outside = producer_batch(1, offset=1)
     assert refusal(states, outside) == ErrorCode.INVALID_TXN_STATE
 
 
-def test_a_former_coordinator_is_fenced() -> None:
-    """Markers of an older coordinator epoch, or producer epoch, are refused."""
+def test_marker_with_an_old_coordinator_or_producer_epoch_is_rejected() -> None:
     states = ProducerStates([producer_batch(0, transactional=True), marker(1, coordinator=4)])
     assert states.validate(marker(2, coordinator=4), COORDINATOR) is None
     stale = refusal(states, marker(2, coordinator=3), COORDINATOR)
@@ -231,7 +219,7 @@ def test_a_former_coordinator_is_fenced() -> None:
     assert older == ErrorCode.INVALID_PRODUCER_EPOCH
 
 
-def test_truncation_brings_back_what_was_before() -> None:
+def test_truncation_restores_the_earlier_producer_state() -> None:
     """A producer without truncated batches is kept, even if its records have been deleted."""
     batches = [producer_batch(0), producer_batch(1, offset=1), producer_batch(2, offset=2)]
     deleted = producer_batch(0, producer_id=2, offset=0)
@@ -243,8 +231,7 @@ def test_truncation_brings_back_what_was_before() -> None:
     assert states.entries == {}
 
 
-def test_silent_producers_expire() -> None:
-    """By the time of their last batch; not while a transaction is open."""
+def test_idle_producers_expire_unless_a_transaction_is_open() -> None:
     states = ProducerStates(
         [
             producer_batch(0, producer_id=1, timestamp_ms=1_000),

@@ -11,8 +11,7 @@ from tests.support.builders import append, follower_batch, open_log
 FIRST = "orders-0/00000000000000000000.log"
 
 
-def test_log_opened_again_is_the_same() -> None:
-    """Batches, offsets and epochs come back; the high watermark starts at the log start."""
+def test_reopened_log_has_the_same_batches_and_epochs() -> None:
     storage = MemoryStorage()
     log = open_log(storage, segment_bytes=200)
     for epoch in (0, 0, 3, 3, 3):
@@ -26,8 +25,7 @@ def test_log_opened_again_is_the_same() -> None:
     assert (again.high_watermark, again.log_end_offset) == (0, 10)
 
 
-def test_power_loss_costs_what_was_not_flushed() -> None:
-    """Up to the durable end offset everything is still there, and no more."""
+def test_power_loss_drops_only_unflushed_records() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 3)
@@ -40,8 +38,7 @@ def test_power_loss_costs_what_was_not_flushed() -> None:
 
 
 @pytest.mark.parametrize("torn_bytes", [1, 11, 16, 60, 68])
-def test_torn_batch_is_cut_off(torn_bytes: int) -> None:
-    """A batch that is not whole is not a batch; the file ends before it and goes on there."""
+def test_recovery_truncates_a_torn_batch(torn_bytes: int) -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 1)
@@ -67,16 +64,14 @@ def _stored(*batches: Batch, pieces: int = 1) -> MemoryStorage:
 
 
 @pytest.mark.parametrize("pieces", [1, 2, 7, 500])
-def test_storage_may_hand_out_any_pieces(pieces: int) -> None:
-    """A storage need not remember the borders between appends."""
+def test_recovery_reads_batches_split_across_storage_chunks(pieces: int) -> None:
     storage = _stored(follower_batch(0, 2), follower_batch(2, 3), pieces=pieces)
     log = open_log(storage)
     log.check_invariants()
     assert log.log_end_offset == 5
 
 
-def test_corrupt_batch_ends_the_log() -> None:
-    """Recovery drops a batch with a wrong CRC and all batches after it."""
+def test_recovery_truncates_at_a_batch_with_a_bad_crc() -> None:
     bad = follower_batch(1)
     bad.view[-1] ^= 1
     storage = _stored(follower_batch(0), bad, follower_batch(2))
@@ -86,14 +81,12 @@ def test_corrupt_batch_ends_the_log() -> None:
 @pytest.mark.parametrize(
     "second", [follower_batch(2), follower_batch(0), follower_batch(1, epoch=1)]
 )
-def test_batch_out_of_sequence_ends_the_log(second: Batch) -> None:
-    """Neither a gap, nor a repetition, nor a falling epoch is taken in."""
+def test_recovery_truncates_at_an_out_of_order_offset_or_epoch(second: Batch) -> None:
     storage = _stored(follower_batch(0, epoch=2), second)
     assert open_log(storage).log_end_offset == 1
 
 
-def test_segments_behind_a_flaw_are_deleted() -> None:
-    """The valid prefix ends with the first flaw, wherever later segments begin."""
+def test_recovery_deletes_the_segments_after_a_corrupt_batch() -> None:
     storage = MemoryStorage()
     log = open_log(storage, segment_bytes=100)
     for _ in range(4):
@@ -107,8 +100,7 @@ def test_segments_behind_a_flaw_are_deleted() -> None:
     assert [name for name in storage.list("orders-0/") if name.endswith(".log")] == names[:2]
 
 
-def test_log_start_inside_a_batch_is_remembered() -> None:
-    """DeleteRecords outlasts a restart and a power loss."""
+def test_log_start_offset_inside_a_batch_survives_a_power_loss() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 10)
@@ -121,8 +113,8 @@ def test_log_start_inside_a_batch_is_remembered() -> None:
     assert (again.log_start_offset, again.high_watermark) == (4, 4)
 
 
-def test_lost_tail_below_the_log_start_leaves_an_empty_log_there() -> None:
-    """Offsets that were deleted are not given out again."""
+def test_log_restarts_at_its_start_offset_if_all_records_are_lost() -> None:
+    """Deleted offsets must not be reused."""
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 10)
@@ -134,8 +126,7 @@ def test_lost_tail_below_the_log_start_leaves_an_empty_log_there() -> None:
     assert (again.log_start_offset, again.log_end_offset) == (4, 4)
 
 
-def test_start_of_a_log_that_began_anew_is_remembered() -> None:
-    """A follower told to start over at an offset does so durably."""
+def test_full_truncation_survives_a_power_loss() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 10)

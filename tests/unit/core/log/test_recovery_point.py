@@ -37,7 +37,7 @@ def _open(storage: MemoryStorage, segment_bytes: int = 3_000) -> PartitionLog:
 
 
 def _state(log: PartitionLog) -> object:
-    """Return all that a start must find."""
+    """Return the state that recovery must restore."""
     start = log.log_start_offset
     producers = {
         key: (
@@ -128,8 +128,7 @@ def test_log_is_the_same_after_each_crash(seed: int) -> None:
             log.check_invariants()
 
 
-def test_start_reads_from_the_recovery_point_on() -> None:
-    """Of a long log, a start reads the headers at the ends of segments, and what came last."""
+def test_startup_scans_only_from_the_recovery_point() -> None:
     storage = Disk()
     log = _open(storage, 300_000)
     for _ in range(600):
@@ -143,8 +142,7 @@ def test_start_reads_from_the_recovery_point_on() -> None:
     assert storage.read_bytes < 100_000
 
 
-def test_damaged_snapshots_and_indexes_are_made_again() -> None:
-    """The records are whole, so nothing is lost."""
+def test_damaged_snapshots_and_indexes_are_rebuilt() -> None:
     storage = Disk()
     log = _open(storage)
     writer = Writer(log, Random(1))
@@ -165,8 +163,8 @@ def test_damaged_snapshots_and_indexes_are_made_again() -> None:
         log.save_point()
 
 
-def test_index_of_another_release_is_no_recovery_point() -> None:
-    """The first release had its own content in Kafka's file with the epochs."""
+def test_epoch_checkpoint_of_release_0_1_0_is_not_used_as_a_recovery_point() -> None:
+    """That release used Kafka's file name with its own format."""
     storage = Disk()
     storage.append("orders-0/leader-epoch-checkpoint", b"5\n0 0\n3 4")
     log = _open(storage)

@@ -21,7 +21,7 @@ def _log(**changes: Any) -> PartitionLog:
     return log
 
 
-def test_segments_older_than_retention_ms_go() -> None:
+def test_segments_older_than_retention_ms_are_deleted() -> None:
     """Age counts from a segment's newest record; exactly as old as allowed stays."""
     log = _log(retention_ms=1_000)
     assert apply_retention(log, 2_000) == 0
@@ -30,8 +30,7 @@ def test_segments_older_than_retention_ms_go() -> None:
     log.check_invariants()
 
 
-def test_even_the_active_segment_ages() -> None:
-    """A log nobody writes to empties in the end, and keeps its offsets."""
+def test_expired_active_segment_is_deleted() -> None:
     log = _log(retention_ms=1_000)
     assert apply_retention(log, 10_000) == 4
     log.check_invariants()
@@ -40,7 +39,7 @@ def test_even_the_active_segment_ages() -> None:
     log.check_invariants()
 
 
-def test_oldest_segments_go_until_the_log_is_small_enough() -> None:
+def test_oldest_segments_are_deleted_down_to_retention_bytes() -> None:
     """retention.bytes may be exceeded by less than a segment."""
     assert apply_retention(_log(retention_bytes=4 * SIZE), 0) == 0
     assert apply_retention(_log(retention_bytes=2 * SIZE + 1), 0) == 1
@@ -48,8 +47,8 @@ def test_oldest_segments_go_until_the_log_is_small_enough() -> None:
     assert apply_retention(_log(retention_bytes=0), 0) == 4
 
 
-def test_nothing_above_the_high_watermark_goes() -> None:
-    """Retention keeps records above the high watermark, however old they are (KAFKA-5634)."""
+def test_retention_keeps_records_above_the_high_watermark() -> None:
+    """KAFKA-5634."""
     log = open_log(segment_bytes=100, retention_ms=1, retention_bytes=0)
     for _ in range(3):
         append(log)
@@ -58,14 +57,12 @@ def test_nothing_above_the_high_watermark_goes() -> None:
     log.check_invariants()
 
 
-def test_without_the_delete_policy_nothing_goes() -> None:
-    """A compacted topic keeps its segments."""
+def test_retention_does_not_apply_to_a_compact_only_topic() -> None:
     log = _log(retention_ms=1, retention_bytes=0, cleanup_policy=("compact",))
     assert apply_retention(log, 10**9) == 0
 
 
-def test_negative_limits_are_none() -> None:
-    """-1 keeps for ever."""
+def test_negative_retention_limits_mean_unlimited() -> None:
     assert apply_retention(_log(retention_ms=-1, retention_bytes=-1), 10**15) == 0
 
 

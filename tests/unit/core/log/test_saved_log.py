@@ -37,7 +37,7 @@ def test_producers_continue_from_the_saved_state() -> None:
         again.check_invariants()
 
 
-def test_producer_may_go_on_after_a_restore() -> None:
+def test_producer_may_skip_sequences_once_after_a_restore() -> None:
     """Its next batch may leave a gap, because the restore has undone some; later ones may not."""
     storage = MemoryStorage()
     log = open_log(storage)
@@ -54,8 +54,7 @@ def test_producer_may_go_on_after_a_restore() -> None:
         append(again, 5)
 
 
-def test_saved_state_counts_once_and_for_its_topic_only() -> None:
-    """A log that is opened a second time, or for another topic, is read from its files."""
+def test_saved_state_is_used_once_and_only_for_the_same_topic_id() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 0)

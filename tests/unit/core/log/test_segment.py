@@ -63,15 +63,13 @@ def test_read_stops_before_it_exceeds_the_limit() -> None:
     assert _read(10, 0, 11) == []
 
 
-def test_search_by_time_uses_the_largest_time_so_far() -> None:
-    """The first batch that reaches a time begins the answer."""
+def test_timestamp_search_starts_at_the_first_batch_that_reaches_the_time() -> None:
     segment = _segment()
     for time, bases in [(40, [10, 12, 13]), (50, [10, 12, 13]), (51, [13]), (61, [])]:
         assert [batch.base_offset for batch in segment.batches_since(time)] == bases
 
 
-def test_truncation_takes_the_indexes_along() -> None:
-    """After a cut, size, offsets and times are those of what is left."""
+def test_truncation_updates_segment_size_offsets_and_max_timestamp() -> None:
     segment = _segment()
     segment.truncate_to(14)
     assert (segment.next_offset, segment.max_timestamp_ms) == (13, 50)

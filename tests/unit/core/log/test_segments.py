@@ -19,8 +19,7 @@ def _segments(storage: MemoryStorage) -> Segments:
     return segments
 
 
-def test_offsets_belong_to_the_segment_below() -> None:
-    """Those before the first segment are looked for in it."""
+def test_offset_maps_to_the_segment_with_the_nearest_lower_base_offset() -> None:
     segments = _segments(MemoryStorage())
     assert [segments.index_of(offset) for offset in (-1, 0, 1, 2, 3, 4, 99)] == [
         0,
@@ -33,14 +32,12 @@ def test_offsets_belong_to_the_segment_below() -> None:
     ]
 
 
-def test_read_passes_over_an_empty_segment() -> None:
-    """Nothing to read there is no reason to stop before it."""
+def test_read_spans_segments_up_to_an_empty_active_segment() -> None:
     read = _segments(MemoryStorage()).read(0, 1_000, 4, True)
     assert [batch.base_offset for batch in read.batches] == [0, 2]
 
 
-def test_last_header_is_found_behind_empty_segments() -> None:
-    """None without any batch."""
+def test_last_batch_header_skips_empty_segments() -> None:
     last = _segments(MemoryStorage()).last_header
     assert last is not None
     assert last.base_offset == 2
@@ -49,8 +46,7 @@ def test_last_header_is_found_behind_empty_segments() -> None:
     assert empty.last_header is None
 
 
-def test_truncation_deletes_the_files_behind_it() -> None:
-    """The segment cut becomes the active one."""
+def test_truncation_deletes_later_segment_files() -> None:
     storage = MemoryStorage()
     segments = _segments(storage)
     assert segments.truncate_to(2) == 2
@@ -59,8 +55,7 @@ def test_truncation_deletes_the_files_behind_it() -> None:
     assert len(storage.list("t-0/")) == len(segments) == 2
 
 
-def test_restart_leaves_one_empty_segment() -> None:
-    """All files before are gone."""
+def test_restart_at_an_offset_leaves_one_empty_segment() -> None:
     storage = MemoryStorage()
     segments = _segments(storage)
     segments.restart_at(50)
@@ -68,7 +63,7 @@ def test_restart_leaves_one_empty_segment() -> None:
     assert segments.active.next_offset == 50
 
 
-def test_flush_reaches_from_the_segment_of_the_offset_on() -> None:
+def test_flush_starts_at_the_segment_that_contains_the_offset() -> None:
     """Earlier segments were made durable when they were closed."""
     storage = MemoryStorage()
     segments = _segments(storage)

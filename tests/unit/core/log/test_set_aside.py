@@ -50,8 +50,9 @@ def kept(storage, log_name="t-0"):
 @pytest.mark.parametrize("memory_bytes", [None, 200])
 @pytest.mark.parametrize("method", ["truncate_to", "truncate_fully"])
 @pytest.mark.parametrize("offset", [0, 3, 4, 9, 10])
-def test_truncation_keeps_what_it_removes(storage, caplog, method, offset, memory_bytes):
-    """The batches may be in memory or only in files, and in one segment or several."""
+def test_truncated_records_are_saved_in_the_set_aside_directory(
+    storage, caplog, method, offset, memory_bytes
+):
     log = filled_log(storage, memory=memory_bytes and LogMemory(memory_bytes, 100, 200))
     getattr(log, method)(offset)
     assert (log.log_end_offset, kept(storage)) == (offset, list(range(offset, 10)))
@@ -59,8 +60,7 @@ def test_truncation_keeps_what_it_removes(storage, caplog, method, offset, memor
     assert all(f"committed offsets {offset} to 9 of t-0" in line for line in caplog.messages)
 
 
-def test_expired_and_deleted_records_are_destroyed(storage):
-    """Nothing stays below the log start offset, or of a deleted topic."""
+def test_deleted_records_and_topics_are_not_set_aside(storage):
     log = filled_log(storage)
     log.advance_log_start(6)
     log.truncate_fully(20)
@@ -68,14 +68,13 @@ def test_expired_and_deleted_records_are_destroyed(storage):
     assert storage.list("") == []
 
 
-def test_broker_in_memory_keeps_nothing(caplog):
-    """Its line does not point to `minikafka recover`."""
+def test_in_memory_log_does_not_set_truncated_records_aside(caplog):
     filled_log(storage := MemoryStorage()).truncate_to(5)
     assert not storage.list("set-aside")
     assert "recover" not in caplog.text
 
 
-def test_directory_of_another_partition_is_kept_under_its_own_name(storage):
+def test_misplaced_partition_directory_is_set_aside_under_its_real_name(storage):
     """The topic id is the same, so only the label's third line shows the mistake."""
     filled_log(storage, "t-1")
     for name in storage.list("t-1/"):
@@ -87,7 +86,7 @@ def test_directory_of_another_partition_is_kept_under_its_own_name(storage):
     )
 
 
-def test_damaged_label_is_not_taken_for_another_partition(storage):
+def test_damaged_partition_metadata_is_not_mistaken_for_another_partition(storage):
     """The name in the label has a checksum."""
     filled_log(storage)
     label = b"".join(storage.read("t-0/partition.metadata", 0, 1000))
@@ -97,7 +96,7 @@ def test_damaged_label_is_not_taken_for_another_partition(storage):
     assert kept(storage, "t-1") == kept(storage) == []
 
 
-def test_old_files_and_the_oldest_beyond_the_size_are_deleted(storage, monkeypatch):
+def test_set_aside_files_expire_by_age_and_total_size(storage, monkeypatch):
     """A user's file in the directory stays."""
     storage.append("set-aside/t-0/notes.txt", b"a user's file")
     for at_ms in (1, 2, 3):

@@ -15,7 +15,7 @@ from minikafka.core.log.storage import MemoryStorage, Storage
 
 @pytest.fixture(params=["memory", "fail-stop", "files"])
 def storage(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Storage]:
-    """Every storage there is: the tests that ask for this one are its conformance suite."""
+    """Provide each storage implementation in turn."""
     if request.param == "files":
         files = FileStorage(tmp_path)
         yield files
@@ -30,8 +30,7 @@ def _read(storage: Storage, name: str, position: int = 0, size: int = 1_000) -> 
     return b"".join(storage.read(name, position, size))
 
 
-def test_appends_follow_one_another(storage: Storage) -> None:
-    """Each append says where it starts, and the file grows by it."""
+def test_append_returns_its_file_position(storage: Storage) -> None:
     assert storage.append("a/1", b"abc") == 0
     assert storage.append("a/1", b"") == 3
     assert storage.append("a/1", memoryview(b"de")) == 3
@@ -41,16 +40,14 @@ def test_appends_follow_one_another(storage: Storage) -> None:
 
 @pytest.mark.parametrize("position", range(9))
 @pytest.mark.parametrize("size", [0, 1, 3, 100])
-def test_reads_return_any_part(storage: Storage, position: int, size: int) -> None:
-    """Reads cross the borders of appends and stop at the end."""
+def test_read_returns_any_byte_range(storage: Storage, position: int, size: int) -> None:
     for piece in (b"ab", b"cde", b"fgh"):
         storage.append("a/1", piece)
     assert _read(storage, "a/1", position, size) == b"abcdefgh"[position : position + size]
 
 
 @pytest.mark.parametrize("size", range(9))
-def test_truncated_file_goes_on_from_there(storage: Storage, size: int) -> None:
-    """Truncation at any position removes the later bytes, and appends continue there."""
+def test_append_continues_at_the_truncation_point(storage: Storage, size: int) -> None:
     for piece in (b"ab", b"cde", b"fgh"):
         storage.append("a/1", piece)
     storage.truncate("a/1", size)
@@ -59,27 +56,23 @@ def test_truncated_file_goes_on_from_there(storage: Storage, size: int) -> None:
 
 
 def test_truncation_cannot_grow_a_file(storage: Storage) -> None:
-    """Cutting to more than there is is a mistake of the caller."""
     storage.append("a/1", b"abc")
     with pytest.raises(BrokerBug):
         storage.truncate("a/1", 4)
 
 
 def test_missing_file_is_empty(storage: Storage) -> None:
-    """Size and reads of a file that is not there say nothing is there."""
     assert storage.size("a/1") == 0
     assert storage.read("a/1", 0, 10) == []
     storage.delete("a/1")
 
 
-def test_empty_append_makes_the_file(storage: Storage) -> None:
-    """A file may exist without a byte."""
+def test_empty_append_creates_the_file(storage: Storage) -> None:
     storage.append("a/1", b"")
     assert storage.list("a/") == ["a/1"]
 
 
-def test_rename_replaces(storage: Storage) -> None:
-    """The new name holds the old content, and its own is gone."""
+def test_rename_replaces_the_target_file(storage: Storage) -> None:
     storage.append("a/new", b"1")
     storage.append("a/old", b"2")
     storage.rename("a/new", "a/old")
@@ -87,8 +80,7 @@ def test_rename_replaces(storage: Storage) -> None:
     assert _read(storage, "a/old") == b"1"
 
 
-def test_lists_are_sorted_and_of_the_prefix(storage: Storage) -> None:
-    """A directory lists its own files; any other prefix lists all that start with it."""
+def test_list_returns_sorted_names_with_the_prefix(storage: Storage) -> None:
     for name in ("t-1/b", "t-10/a", "t-1/a", "u"):
         storage.append(name, b"x")
     storage.delete("t-10/a")
@@ -98,16 +90,14 @@ def test_lists_are_sorted_and_of_the_prefix(storage: Storage) -> None:
     assert storage.list("") == ["t-1/a", "t-1/b", "t-10/c", "u"]
 
 
-def test_memory_keeps_references() -> None:
-    """The bytes read are those appended, not copies."""
+def test_memory_storage_does_not_copy_appended_bytes() -> None:
     storage = MemoryStorage()
     data = bytearray(b"abc")
     storage.append("a/1", memoryview(data))
     assert storage.read("a/1", 1, 1)[0].obj is data
 
 
-def test_power_loss_takes_what_was_not_fsynced() -> None:
-    """Written is not durable: only the fsynced prefix is left."""
+def test_power_loss_drops_bytes_that_were_not_fsynced() -> None:
     storage = MemoryStorage()
     storage.append("a/1", b"abc")
     storage.fsync("a/1")
@@ -129,8 +119,7 @@ def test_torn_write_leaves_a_part_of_the_tail() -> None:
     assert _read(storage, "a/1") == b"abcde"
 
 
-def test_truncation_takes_back_durability() -> None:
-    """Bytes appended after a truncation are not durable, even at a position that once was."""
+def test_bytes_appended_after_truncation_are_not_durable() -> None:
     storage = MemoryStorage()
     storage.append("a/1", b"abcdef")
     storage.fsync("a/1")

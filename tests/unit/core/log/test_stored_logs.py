@@ -51,8 +51,7 @@ def _segments(storage: MemoryStorage) -> list[str]:
     return [name for name in storage.list("orders-0/") if name.endswith(".log")]
 
 
-def test_whole_logs_keep_broker_epoch_and_high_watermark() -> None:
-    """After a clean shutdown the broker keeps its place in ISRs, and its committed records."""
+def test_clean_shutdown_preserves_broker_epoch_and_high_watermark() -> None:
     storage = _stopped()
     stored = StoredLogs(storage)
     assert stored.previous_broker_epoch == 7
@@ -66,7 +65,6 @@ def test_whole_logs_keep_broker_epoch_and_high_watermark() -> None:
 
 
 def test_killed_broker_has_no_previous_epoch() -> None:
-    """Without the record of a clean shutdown nobody knows what is missing."""
     assert StoredLogs(_stopped(clean=False)).previous_broker_epoch == -1
 
 
@@ -94,7 +92,6 @@ def test_missing_segment_leaves_the_shutdown_clean(
 
 
 def test_missing_directory_leaves_the_shutdown_clean(caplog: pytest.LogCaptureFixture) -> None:
-    """The broker had this partition."""
     storage = _stopped()
     for name in storage.list("orders-0/"):
         storage.delete(name)
@@ -110,8 +107,8 @@ def test_bytes_after_the_last_batch_leave_the_shutdown_clean() -> None:
 
 
 @pytest.mark.parametrize("is_damaged", [False, True])
-def test_log_that_ends_earlier_makes_the_shutdown_unclean(is_damaged: bool) -> None:
-    """A user has put the files of a replica in that was behind."""
+def test_log_shorter_than_at_shutdown_makes_the_shutdown_unclean(is_damaged: bool) -> None:
+    """A user may have copied in the files of a lagging replica."""
     storage = _stopped()
     write_clean_shutdown(storage, 7, {"orders-0": LogExtent(4, 8, 1, 1)})
     if is_damaged:
@@ -156,7 +153,7 @@ def test_broker_without_its_metadata_log_does_not_start(clean: bool) -> None:
             StoredLogs(storage)
 
 
-def test_damaged_metadata_log_is_left_as_it_is() -> None:
+def test_damaged_metadata_log_fails_startup_and_is_not_modified() -> None:
     """The user may be able to restore it."""
     storage = _stopped()
     _change(storage, METADATA, 65)
@@ -180,8 +177,9 @@ def test_torn_tail_of_the_metadata_log_is_removed_after_a_crash() -> None:
 
 
 @pytest.mark.parametrize("start", [1, 2, 4, 6])
-def test_deleted_records_are_not_missing(start: int, caplog: pytest.LogCaptureFixture) -> None:
-    """Retention and DeleteRecords remove the first files, too."""
+def test_deleted_segments_are_not_reported_as_damage(
+    start: int, caplog: pytest.LogCaptureFixture
+) -> None:
     storage = _stopped(clean=False)
     log = open_log(storage, segment_bytes=200)
     log.advance_high_watermark(6)

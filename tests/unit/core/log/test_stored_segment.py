@@ -39,7 +39,7 @@ def _flip(storage: MemoryStorage, position: int) -> None:
 
 
 def _looks(log: PartitionLog, draws: Random) -> list[object]:
-    """Read at some places; compare these with the same draws."""
+    """Return the results of random reads, for comparison between logs."""
     seen: list[object] = [log.log_start_offset, log.log_end_offset, log.size_bytes]
     for _ in range(6):
         offset = draws.randint(log.log_start_offset, log.log_end_offset)
@@ -57,8 +57,7 @@ def _looks(log: PartitionLog, draws: Random) -> list[object]:
 
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.long
-def test_log_with_little_memory_answers_like_one_with_all(seed: int) -> None:
-    """Whatever is appended, truncated, deleted and read, in any order."""
+def test_file_backed_log_reads_the_same_as_a_fully_cached_log(seed: int) -> None:
     draws = Random(seed)
     memory = LogMemory(draws.choice((0, 2_000, 6_000)), draws.choice((0, 100, 1_000)))
     logs = [_log(MemoryStorage(), None), _log(MemoryStorage(), memory)]
@@ -85,15 +84,14 @@ def test_log_with_little_memory_answers_like_one_with_all(seed: int) -> None:
     assert memory.used_bytes == 0
 
 
-def test_old_batches_are_not_in_memory() -> None:
-    """Of a log that is larger than the memory, the newest batches stay."""
+def test_old_batches_are_evicted_from_memory_but_stay_readable() -> None:
     log, _ = _filled(50)
     (segment,) = log.segments
     assert [batch.base_offset for batch in segment.batches] == [49]
     assert [batch.base_offset for batch in log.batches()] == list(range(50))
 
 
-def test_damaged_batch_is_an_error_to_its_reader() -> None:
+def test_reading_a_damaged_batch_gets_corrupt_message() -> None:
     """The batches before it are read, and those after it as well."""
     log, storage = _filled(20)
     size = log.read(0, 1, 20, at_least_one=True).size
@@ -113,7 +111,7 @@ def test_damaged_batch_is_an_error_to_its_reader() -> None:
 
 
 @pytest.mark.parametrize("position", range(ATTRIBUTES_POSITION))
-def test_no_damaged_header_is_read(position: int) -> None:
+def test_read_detects_header_corruption_outside_the_crc(position: int) -> None:
     """The checksum does not cover offset, size and magic. Nothing covers the leader epoch."""
     log, storage = _filled(20)
     size = log.read(0, 1, 20, at_least_one=True).size
@@ -146,8 +144,7 @@ def test_damaged_log_can_be_truncated(offset: int) -> None:
     assert log.read(end, 1, end + 2, at_least_one=True).batches[0].base_offset == end
 
 
-def test_file_that_is_cut_while_it_is_read_is_damaged() -> None:
-    """Batches that were written are missing."""
+def test_externally_truncated_segment_raises_damaged_records() -> None:
     log, storage = _filled(20)
     storage.truncate(FILE, storage.size(FILE) // 2)
     with pytest.raises(DamagedRecords):

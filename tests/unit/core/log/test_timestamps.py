@@ -30,10 +30,9 @@ def _log(codec: Codec = Codec.NONE, **changes: object) -> PartitionLog:
         (41, None),
     ],
 )
-def test_first_record_not_earlier_is_found(
+def test_search_finds_the_first_record_at_or_after_the_timestamp(
     codec: Codec, timestamp_ms: int, found: tuple[int, int, int] | None
 ) -> None:
-    """By offset the first, whatever times come later; compressed as well."""
     assert offset_for_timestamp(_log(codec), timestamp_ms, 6) == found
 
 
@@ -59,24 +58,22 @@ def test_record_at_the_end_offset_is_not_found() -> None:
 
 
 @pytest.mark.parametrize("codec", list(Codec))
-def test_largest_timestamp_is_that_of_its_first_record(codec: Codec) -> None:
-    """Of several equal ones the first record counts, compressed or not (KIP-734)."""
+def test_max_timestamp_returns_the_first_of_equal_records(codec: Codec) -> None:
+    """KIP-734."""
     assert max_timestamp(_log(codec), 6) == (40, 4, 2)
 
 
-def test_largest_timestamp_that_is_not_readable_is_none() -> None:
+def test_max_timestamp_beyond_the_readable_offset_returns_none() -> None:
     """Kafka looks for it in the whole log, and answers nothing if it may not be read."""
     assert max_timestamp(_log(), 4) is None
 
 
 def test_empty_log_has_no_largest_timestamp() -> None:
-    """An empty log has no largest timestamp, and a search by timestamp finds nothing."""
     assert max_timestamp(open_log(), 0) is None
     assert offset_for_timestamp(open_log(), 0, 0) is None
 
 
-def test_log_append_time_is_the_first_record_of_the_batch() -> None:
-    """All records of the batch have one time."""
+def test_log_append_time_search_returns_the_first_offset_of_the_batch() -> None:
     log = open_log(message_timestamp_type="LogAppendTime")
     for now in (100, 200):
         log.append_as_leader(batch_of(1, 2), 0, now_timestamp_ms=now)

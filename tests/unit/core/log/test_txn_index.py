@@ -33,8 +33,7 @@ def replicate(log: PartitionLog) -> None:
     log.advance_high_watermark(log.log_end_offset)
 
 
-def test_without_transactions_all_that_is_committed_is_stable() -> None:
-    """The last stable offset is the high watermark."""
+def test_last_stable_offset_equals_high_watermark_without_transactions() -> None:
     log = open_log()
     append(log, 3)
     log.advance_high_watermark(2)
@@ -43,7 +42,6 @@ def test_without_transactions_all_that_is_committed_is_stable() -> None:
 
 
 def test_an_open_transaction_holds_the_last_stable_offset() -> None:
-    """At its first offset, however far the watermark is; below the watermark at most."""
     log = open_log()
     append(log, 2)
     assert write(log, 1) == 2
@@ -55,8 +53,10 @@ def test_an_open_transaction_holds_the_last_stable_offset() -> None:
 
 
 @pytest.mark.parametrize("committed", [True, False])
-def test_a_marker_counts_once_it_is_committed(*, committed: bool) -> None:
-    """Until then another leader may not have it."""
+def test_last_stable_offset_advances_only_after_the_marker_is_replicated(
+    *, committed: bool
+) -> None:
+    """Until then, a new leader might not have the marker."""
     log = open_log()
     write(log, 1)
     replicate(log)
@@ -66,8 +66,7 @@ def test_a_marker_counts_once_it_is_committed(*, committed: bool) -> None:
     assert log.last_stable_offset == 2
 
 
-def test_the_earliest_transaction_counts() -> None:
-    """Whether it is open or ended by a marker that is not committed."""
+def test_earliest_undecided_transaction_sets_the_last_stable_offset() -> None:
     log = open_log()
     first, second = write(log, 1), write(log, 2)
     replicate(log)
@@ -92,8 +91,7 @@ def test_log_start_within_a_transaction_leaves_its_batch_unstable() -> None:
     assert log.last_stable_offset == 4
 
 
-def test_readers_are_told_of_the_aborted_transactions_that_they_meet() -> None:
-    """Those whose records or marker lie in what is read; no committed ones."""
+def test_aborted_transactions_overlapping_the_fetch_range_are_returned() -> None:
     log = open_log()
     write(log, 1)  # 0
     write(log, 2)  # 1
@@ -108,8 +106,7 @@ def test_readers_are_told_of_the_aborted_transactions_that_they_meet() -> None:
     assert index.aborted_within(3, 6) == [(3, 4)]
 
 
-def test_a_transaction_that_was_aborted_later_may_reach_back() -> None:
-    """The search ends where everything was decided, not at the first marker behind."""
+def test_aborted_transaction_is_found_if_its_marker_is_beyond_the_fetch_range() -> None:
     log = open_log()
     write(log, 1)  # 0
     write(log, 2)  # 1
@@ -130,8 +127,7 @@ def test_a_marker_without_a_transaction_changes_nothing() -> None:
     assert log.last_stable_offset == 1
 
 
-def test_a_marker_that_was_cut_off_leaves_its_transaction_open() -> None:
-    """Truncating a marker reopens its transaction and removes it from the aborted ones."""
+def test_truncating_a_marker_reopens_its_transaction() -> None:
     log = open_log()
     write(log, 1)
     write(log, 2)
@@ -152,8 +148,7 @@ def test_a_marker_that_was_cut_off_leaves_its_transaction_open() -> None:
     assert log.last_stable_offset == 1
 
 
-def test_a_start_finds_the_transactions_in_the_log() -> None:
-    """Open ones and aborted ones."""
+def test_restart_rebuilds_open_and_aborted_transactions() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     write(log, 1)
@@ -166,8 +161,7 @@ def test_a_start_finds_the_transactions_in_the_log() -> None:
     assert again.producers.transactions.aborted == log.producers.transactions.aborted
 
 
-def test_deleted_records_take_their_transactions_along() -> None:
-    """Aborted ones are forgotten with their marker; an open one holds at the first batch."""
+def test_advancing_the_log_start_drops_deleted_aborted_transactions() -> None:
     log = open_log()
     write(log, 1)
     end(log, 1)
@@ -181,8 +175,7 @@ def test_deleted_records_take_their_transactions_along() -> None:
     log.check_invariants()
 
 
-def test_a_log_that_begins_anew_has_no_transactions() -> None:
-    """A full truncation discards the open transactions."""
+def test_full_truncation_discards_open_transactions() -> None:
     log = open_log()
     write(log, 1)
     log.truncate_fully(7)
@@ -191,8 +184,7 @@ def test_a_log_that_begins_anew_has_no_transactions() -> None:
     assert log.last_stable_offset == 8
 
 
-def test_a_record_is_aborted_with_its_own_transaction() -> None:
-    """An abort affects neither the producer's other transactions nor other producers."""
+def test_abort_applies_only_to_the_records_of_its_own_transaction() -> None:
     index = TransactionIndex()
     for producer_id, first, marker, committed in ((1, 0, 2, True), (1, 4, 6, False)):
         index.begin(first)

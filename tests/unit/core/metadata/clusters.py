@@ -121,7 +121,7 @@ class Cluster:
         self.heartbeat(broker_id, now_ms)
 
     def fence(self, broker_id: int) -> None:
-        """Put a broker out."""
+        """Fence a broker."""
         self.heartbeat(broker_id, want_fence=True)
 
     def create(self, *topics: NewTopic, validate_only: bool = False) -> list[NewTopicResult]:

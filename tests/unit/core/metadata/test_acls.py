@@ -35,8 +35,7 @@ def image_with(*acls: Acl, release: str = "4.4") -> MetadataImage:
     return empty.apply(decision.records, len(decision.records))[0]
 
 
-def test_acl_exists_once() -> None:
-    """To create it again is no error."""
+def test_creating_a_duplicate_acl_succeeds_without_a_record() -> None:
     image = image_with(READER)
     decision = create_acls(image, (READER, GROUP, GROUP))
     assert decision.records == (AclCreated(*GROUP),)
@@ -44,7 +43,6 @@ def test_acl_exists_once() -> None:
 
 
 def test_snapshot_restores_acls() -> None:
-    """A broker that reads it has the same permissions."""
     image = image_with(*ALL)
     restored, _ = MetadataImage.empty(image.static_config).apply(image_records(image), 4)
     assert restored.acls == image.acls
@@ -59,17 +57,17 @@ def test_snapshot_restores_acls() -> None:
         ((AclRemoved(*READER), AclCreated(*GROUP)), [GROUP]),
     ],
 )
-def test_records_of_one_batch_follow_each_other(
+def test_acl_records_in_one_batch_are_applied_in_order(
     records: tuple[AclCreated | AclRemoved, ...], expected: list[Acl]
 ) -> None:
-    """The last change of an ACL counts."""
     image, _ = image_with(READER).apply(records, 3)
     assert list(image.acls) == expected
 
 
 @pytest.mark.parametrize("record", [AclCreated(*READER), AclRemoved(*GROUP)])
-def test_record_that_does_not_fit_is_a_bug(record: AclCreated | AclRemoved) -> None:
-    """The controller writes none."""
+def test_replaying_a_duplicate_or_missing_acl_raises_broker_bug(
+    record: AclCreated | AclRemoved,
+) -> None:
     with pytest.raises(BrokerBug, match="exist"):
         image_with(READER).apply([record], 2)
 
@@ -151,7 +149,7 @@ def test_invalid_acl_has_kafkas_message(changes: dict[str, object], message: str
     assert len(decision.records) == 1
 
 
-def test_ranges_of_addresses_need_kafka_4_4() -> None:
+def test_cidr_host_patterns_need_kafka_4_4() -> None:
     """Older releases would compare the text."""
     ranged = READER._replace(host="10.0.0.0/8")
     assert create_acls(image_with(), (ranged,)).result == (None,)

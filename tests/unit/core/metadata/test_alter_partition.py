@@ -1,4 +1,4 @@
-"""ISR changes that leaders propose, and elections from time to time."""
+"""AlterPartition: the controller validates the ISR changes that leaders propose."""
 
 from __future__ import annotations
 
@@ -41,8 +41,7 @@ def _propose(cluster: Cluster, change: IsrChange, sender: int = 1) -> IsrChangeR
     return result
 
 
-def test_accepted_isr_is_the_new_state() -> None:
-    """The answer holds the state that the record then gives to everyone (KIP-497)."""
+def test_accepted_isr_change_bumps_only_the_partition_epoch() -> None:
     cluster = _cluster()
     result = _propose(cluster, _change(cluster, 1, 2))
     state = cluster.partition("t")
@@ -51,15 +50,13 @@ def test_accepted_isr_is_the_new_state() -> None:
     assert (state.isr, state.partition_epoch, state.leader_epoch) == ((1, 2), 1, 0)
 
 
-def test_follower_comes_back_into_the_isr() -> None:
-    """Growing works as shrinking does."""
+def test_leader_can_expand_the_isr() -> None:
     cluster = _cluster()
     _propose(cluster, _change(cluster, 1))
     assert _propose(cluster, _change(cluster, 1, 3)).isr == (1, 3)
 
 
-def test_isr_that_holds_already_is_no_change() -> None:
-    """The present state is confirmed without a record."""
+def test_unchanged_isr_writes_no_record() -> None:
     cluster = _cluster()
     count = len(cluster.records)
     result = _propose(cluster, _change(cluster, 1, 2, 3))
@@ -84,8 +81,7 @@ def test_isr_that_holds_already_is_no_change() -> None:
         ({"new_isr": ((1, -1), (2, 999))}, ErrorCode.INELIGIBLE_REPLICA),  # former life
     ],
 )
-def test_bad_proposal_changes_nothing(changes: dict[str, object], error: ErrorCode) -> None:
-    """A leader that knows too little or too much, or proposes nonsense, is refused."""
+def test_invalid_isr_change_is_rejected(changes: dict[str, object], error: ErrorCode) -> None:
     cluster = _cluster()
     _propose(cluster, _change(cluster, 1, 2))
     before = cluster.partition("t")
@@ -94,23 +90,21 @@ def test_bad_proposal_changes_nothing(changes: dict[str, object], error: ErrorCo
     assert cluster.partition("t") == before
 
 
-def test_only_the_leader_may_propose() -> None:
-    """A follower with the right epochs is refused all the same."""
+def test_isr_change_from_a_follower_is_rejected() -> None:
     cluster = _cluster()
     assert (
         _propose(cluster, _change(cluster, 1, 2), sender=2).error is ErrorCode.INVALID_REQUEST
     )
 
 
-def test_fenced_replica_is_not_let_in() -> None:
-    """A broker that lost its session must come back before it counts."""
+def test_fenced_replica_cannot_join_the_isr() -> None:
     cluster = _cluster()
     cluster.fence(3)
     assert _propose(cluster, _change(cluster, 1, 2, 3)).error is ErrorCode.INELIGIBLE_REPLICA
 
 
-def test_replica_is_let_in_only_in_its_present_life() -> None:
-    """The broker epoch that the leader saw must be that of now (KIP-903)."""
+def test_replica_with_a_stale_broker_epoch_cannot_join_the_isr() -> None:
+    """KIP-903."""
     cluster = _cluster()
     cluster.fence(3)
     stale = _change(cluster, 1, 2, 3)
@@ -119,8 +113,7 @@ def test_replica_is_let_in_only_in_its_present_life() -> None:
     assert _propose(cluster, _change(cluster, 1, 2, 3)).isr == (1, 2, 3)
 
 
-def test_stale_sender_is_refused_whole() -> None:
-    """A broker in a former registration decides nothing."""
+def test_request_with_a_stale_broker_epoch_is_rejected() -> None:
     cluster = _cluster()
     command = AlterPartition(1, cluster.epochs[1] - 1, (_change(cluster, 1),))
     with pytest.raises(KafkaError) as raised:
@@ -128,8 +121,7 @@ def test_stale_sender_is_refused_whole() -> None:
     assert raised.value.code is ErrorCode.STALE_BROKER_EPOCH
 
 
-def test_same_partition_twice_in_a_request_counts_once() -> None:
-    """The second proposal does not know what the first did."""
+def test_second_change_of_a_partition_in_one_request_is_rejected() -> None:
     cluster = _cluster()
     command = AlterPartition(
         1, cluster.epochs[1], (_change(cluster, 1), _change(cluster, 1, 2))
@@ -139,8 +131,8 @@ def test_same_partition_twice_in_a_request_counts_once() -> None:
     assert cluster.partition("t").isr == (1,)
 
 
-def test_recovered_leader_may_then_grow_its_isr() -> None:
-    """While it recovers from an unclean election it stays alone (KIP-704)."""
+def test_leader_can_expand_the_isr_only_after_recovery() -> None:
+    """KIP-704."""
     cluster = _cluster({"unclean.leader.election.enable": True})
     _propose(cluster, _change(cluster, 1))
     cluster.fence(1)

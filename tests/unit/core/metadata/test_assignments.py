@@ -34,15 +34,14 @@ def _partition(
         ((1,), (1, 2), Assignment((1, 2), (2,), ())),
     ],
 )
-def test_move_begins_with_the_targets_and_keeps_the_others_behind_them(
+def test_reassignment_lists_target_replicas_before_removing_replicas(
     replicas: tuple[int, ...], target: tuple[int, ...], want: Assignment
 ) -> None:
-    """The first target is the preferred leader from now on; nobody is gone yet (KIP-455)."""
+    """The first target replica becomes the preferred leader (KIP-455)."""
     assert reassigned(_partition(replicas, replicas), target) == want
 
 
-def test_second_move_starts_from_all_that_hold_the_partition() -> None:
-    """Whom the first move was adding is removed again by the second."""
+def test_second_reassignment_removes_replicas_added_by_the_first() -> None:
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     assert reassigned(moving, (1, 2, 5)) == Assignment((1, 2, 5, 3, 4), (5,), (3, 4))
 
@@ -54,8 +53,7 @@ def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> No
     assert Assignment.of(target) == Assignment((1, 3, 2), (2, 3), (2,))
 
 
-def test_repeated_move_is_the_same_one() -> None:
-    """The target that is under way already adds nothing, and the adding goes on."""
+def test_repeating_a_reassignment_changes_nothing() -> None:
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     assert reassigned(moving, (1, 2, 4)) == Assignment.of(moving)
 
@@ -94,27 +92,24 @@ def test_reassignment_to_fewer_replicas_waits_for_every_target(
     assert Assignment.of(target).in_progress is not ends
 
 
-def test_partition_at_rest_is_settled() -> None:
-    """Without a move an ISR is only an ISR."""
+def test_isr_change_without_a_reassignment_keeps_the_replicas() -> None:
     resting = _partition((1, 2, 3), (1, 2))
     assert settled(resting, None, (1, 2, 3)) == (resting, (1, 2, 3))
 
 
-def test_given_up_move_goes_back_to_the_old_replicas() -> None:
-    """Those that were being added leave the ISR, too."""
+def test_cancelled_reassignment_restores_the_original_replicas() -> None:
     moving = _partition((1, 4, 2, 3), (1, 2, 4), adding=(4,), removing=(2, 3))
     assert reverted(moving) == (Assignment((1, 2, 3)), (1, 2), False)
 
 
-def test_move_whose_new_replicas_alone_are_in_sync_is_given_up_uncleanly() -> None:
-    """The first of the old replicas would have to lead without what the new one holds."""
+def test_cancellation_is_unclean_if_only_adding_replicas_are_in_sync() -> None:
     moving = _partition((4, 1, 2), (4,), adding=(4,), removing=(1, 2))
     assert reverted(moving) == (Assignment((1, 2)), (1,), True)
 
 
 @pytest.mark.parametrize("replicas", [(), (1, 1), (1, 9), (-1,)])
 def test_assignment_needs_distinct_registered_brokers(replicas: tuple[int, ...]) -> None:
-    """A fenced broker will do; one that nobody knows will not."""
+    """Fenced brokers are allowed."""
     cluster = Cluster()
     cluster.fence(3)
     check_replicas(cluster.image, (3, 1))

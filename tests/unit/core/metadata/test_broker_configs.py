@@ -59,16 +59,15 @@ def _check(
         (ConfigOp("sasl.jaas.config", OpType.SET, "x"), "1", ErrorCode.NONE, None),
     ],
 )
-def test_change_is_checked_as_in_kafka(
+def test_dynamic_broker_config_change_is_validated_as_in_kafka(
     op: ConfigOp, name: str, error: ErrorCode, message: str | None
 ) -> None:
-    """Type, level and the present value decide."""
     found, text = _check(op, name)
     assert found is error
     assert (message or "") in (text or "")
 
 
-def test_change_is_measured_by_what_is_set_now() -> None:
+def test_thread_count_limit_is_relative_to_the_current_value() -> None:
     """A number of threads can grow in steps, each at most double the last."""
     cluster = Cluster(1)
     step = ConfigOp("num.io.threads", OpType.SET, "16")
@@ -79,7 +78,6 @@ def test_change_is_measured_by_what_is_set_now() -> None:
     assert _check(wide)[0] is ErrorCode.INVALID_REQUEST
 
 
-def test_items_of_a_list_are_in_it_once() -> None:
-    """Appending what is there changes nothing."""
+def test_list_append_skips_duplicates_and_subtract_removes_items() -> None:
     assert change_list("a,b", ConfigOp("x", OpType.APPEND, "b,c")) == "a,b,c"
     assert change_list("a,b", ConfigOp("x", OpType.SUBTRACT, "a,c")) == "b"

@@ -84,8 +84,7 @@ def test_invalid_quota_changes_nothing(
     assert list(cluster.image.client_quotas) == [QuotaEntity("b")]
 
 
-def test_addresses_have_a_quota_of_their_own() -> None:
-    """Host names and the default address are valid, too."""
+def test_ip_quota_accepts_addresses_host_names_and_the_default() -> None:
     cluster = Cluster()
     names = ("::1", "10.0.0.1", "build-7.example", None)
     results = alter(

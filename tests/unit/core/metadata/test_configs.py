@@ -62,7 +62,6 @@ def test_append_and_subtract_work_on_the_elements_of_a_list() -> None:
 
 
 def test_unchanged_topic_config_is_not_written() -> None:
-    """Setting what is set already costs no record."""
     cluster = _cluster()
     _alter(cluster, _topic(_set("retention.ms", "5")))
     count = len(cluster.records)
@@ -70,8 +69,7 @@ def test_unchanged_topic_config_is_not_written() -> None:
     assert len(cluster.records) == count
 
 
-def test_validation_alone_changes_nothing() -> None:
-    """With validate_only the answer is the same, the image untouched."""
+def test_validate_only_does_not_change_configs() -> None:
     cluster = _cluster()
     [result] = _alter(cluster, _topic(_set("retention.ms", "5")), validate_only=True)
     assert result.error is ErrorCode.NONE
@@ -173,10 +171,9 @@ def test_validation_alone_changes_nothing() -> None:
         ),
     ],
 )
-def test_bad_change_is_refused_whole_and_alone(
+def test_invalid_config_change_fails_only_its_own_resource(
     resource: ConfigResource, error: ErrorCode, message: str | None
 ) -> None:
-    """Nothing of the resource changes, the next resource of the request does."""
     cluster = _cluster()
     good = _broker(_set("log.retention.ms", "5"), name="2")
     refused, accepted = _alter(cluster, resource, good)
@@ -186,8 +183,7 @@ def test_bad_change_is_refused_whole_and_alone(
     assert changed == {(BROKER_RESOURCE, "2")}
 
 
-def test_resource_given_twice_is_refused_twice() -> None:
-    """Each appearance gets its refusal."""
+def test_duplicate_resource_is_rejected_at_each_occurrence() -> None:
     cluster = _cluster()
     results = _alter(
         cluster, _topic(_set("retention.ms", "1")), _topic(_set("segment.ms", "2"))
@@ -222,8 +218,10 @@ def test_unknown_broker_configs_are_accepted() -> None:
         ("", ConfigOp("min.insync.replicas", OpType.DELETE, None)),
     ],
 )
-def test_all_brokers_have_one_and_the_same_min_isr(name: str, op: ConfigOp) -> None:
-    """No broker gets a value of its own, and the value of all is never gone (KIP-966)."""
+def test_min_isr_cannot_be_set_per_broker_or_deleted_cluster_wide(
+    name: str, op: ConfigOp
+) -> None:
+    """ELR needs one value for all brokers (KIP-966)."""
     cluster = _cluster()
     [refused] = _alter(cluster, _broker(_set("log.retention.ms", "5"), op, name=name))
     assert refused.error is ErrorCode.INVALID_CONFIG
@@ -238,8 +236,7 @@ def test_min_isr_of_the_cluster_can_be_changed() -> None:
     assert cluster.image.topic_config("t").min_insync_replicas == 2
 
 
-def test_receiving_broker_takes_changes_of_itself_and_of_all_only() -> None:
-    """Kafka routes changes of a broker to that broker, and refuses them elsewhere."""
+def test_broker_rejects_config_changes_for_another_broker_id() -> None:
     resources = [_broker(name="1"), _broker(name="2"), _broker(name="")]
     assert preprocess(_cluster().image, resources, receiver=2) == [
         ConfigRefusal(

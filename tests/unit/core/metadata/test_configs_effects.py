@@ -1,4 +1,4 @@
-"""Config changes that move partitions at once."""
+"""Config changes that immediately affect partition leaders or the ELR."""
 
 from __future__ import annotations
 
@@ -79,8 +79,7 @@ def test_allowing_unclean_elections_elects_at_once(resource: tuple[int, str]) ->
     assert cluster.controller.election_counts.unclean == 1
 
 
-def test_other_configs_have_no_effect() -> None:
-    """They are not even looked at."""
+def test_unrelated_config_change_does_not_affect_partitions() -> None:
     cluster = shrunk()
     record = ConfigChanged(*TOPIC, "retention.ms", "1")
     assert config_effects(cluster.image, [record]) == []

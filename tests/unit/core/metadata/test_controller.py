@@ -1,4 +1,4 @@
-"""The controller: brokers come and go, producer ids, time."""
+"""The controller: broker lifecycle, producer ids and periodic elections."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def _tick(cluster: Cluster, now_ms: int) -> int | None:
 
 
 def test_new_broker_is_fenced_until_it_has_applied_its_registration() -> None:
-    """A broker that does not know the cluster yet is shown to nobody (KIP-631)."""
+    """Clients must not be sent to a broker that lacks the metadata (KIP-631)."""
     cluster = Cluster(0)
     cluster.register(1)
     registered = cluster.epochs[1]
@@ -45,7 +45,6 @@ def test_new_broker_is_fenced_until_it_has_applied_its_registration() -> None:
 
 
 def test_broker_epoch_is_the_offset_of_the_registration_and_only_grows() -> None:
-    """Every registration has a number of its own, larger than all before."""
     cluster = Cluster(3)
     cluster.create_assigned("t", (1, 2))
     before = dict(cluster.epochs)
@@ -57,8 +56,7 @@ def test_broker_epoch_is_the_offset_of_the_registration_and_only_grows() -> None
     assert getattr(record, "incarnation_id", None) == incarnation(1001)
 
 
-def test_second_process_with_a_living_brokers_id_is_refused() -> None:
-    """Two brokers with one id would both think they lead."""
+def test_duplicate_registration_of_a_live_broker_id_is_rejected() -> None:
     cluster = Cluster(2)
     with pytest.raises(KafkaError) as raised:
         cluster.register(1, now_ms=_SESSION_MS, start=1)
@@ -81,8 +79,8 @@ def test_killed_broker_with_the_same_locked_directory_registers_at_once() -> Non
     assert cluster.image.brokers[3].fenced
 
 
-def test_late_brokers_id_is_given_to_its_next_process_and_the_former_one_is_fenced() -> None:
-    """The new process must not inherit an ISR that its log may not deserve."""
+def test_registration_after_session_expiry_fences_the_old_incarnation() -> None:
+    """The new process may have lost records, so it must not inherit ISR membership."""
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))
     cluster.heartbeat(2, _SESSION_MS + 1)
@@ -92,8 +90,7 @@ def test_late_brokers_id_is_given_to_its_next_process_and_the_former_one_is_fenc
     assert isinstance(cluster.records[cluster.epochs[1]], BrokerRegistered)
 
 
-def test_same_process_may_register_again() -> None:
-    """Its epoch and its state stay; only what it says of itself changes."""
+def test_reregistration_of_the_same_incarnation_keeps_its_epoch() -> None:
     cluster = Cluster(1)
     command = RegisterBroker(1, incarnation(1), "localhost", 1234)
     result = cluster.carry_out(cluster.controller.register_broker(command, 0))
@@ -103,8 +100,9 @@ def test_same_process_may_register_again() -> None:
 
 
 @pytest.mark.parametrize(("broker_id", "shift"), [(1, 1), (1, -1), (9, 0)])
-def test_heartbeat_of_a_former_registration_is_stale(broker_id: int, shift: int) -> None:
-    """STALE_BROKER_EPOCH tells a broker to register again."""
+def test_heartbeat_with_a_wrong_epoch_gets_stale_broker_epoch(
+    broker_id: int, shift: int
+) -> None:
     cluster = Cluster(1)
     command = BrokerHeartbeat(broker_id, cluster.epochs[1] + shift, 100)
     with pytest.raises(KafkaError) as raised:
@@ -112,8 +110,7 @@ def test_heartbeat_of_a_former_registration_is_stale(broker_id: int, shift: int)
     assert raised.value.code is ErrorCode.STALE_BROKER_EPOCH
 
 
-def test_silent_broker_is_fenced_when_its_session_ends() -> None:
-    """It leaves every ISR, and what it led is led by another replica in sync."""
+def test_broker_is_fenced_when_its_session_expires() -> None:
     cluster = Cluster(3)
     cluster.create_assigned("t", (1, 2, 3), (2, 3, 1))
     for broker_id in (2, 3):
@@ -128,7 +125,7 @@ def test_silent_broker_is_fenced_when_its_session_ends() -> None:
 
 
 def test_brokers_are_fenced_one_at_a_time() -> None:
-    """The second fencing sees what the first did: the last of an ISR is the one eligible."""
+    """Each fencing sees the previous one, so the last ISR member ends up in the ELR."""
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))
     assert [_tick(cluster, 20_000) for _ in range(3)] == [1, 2, None]
@@ -136,8 +133,7 @@ def test_brokers_are_fenced_one_at_a_time() -> None:
     assert (state.leader, state.isr, state.elr) == (NO_LEADER, (), (2,))
 
 
-def test_heartbeat_after_fencing_lets_the_broker_in_again() -> None:
-    """A broker that was only slow keeps its registration."""
+def test_heartbeat_unfences_a_fenced_broker() -> None:
     cluster = Cluster(1)
     cluster.create_assigned("t", (1,))
     _tick(cluster, _SESSION_MS + 1)
@@ -155,8 +151,8 @@ def test_broker_without_leaderships_may_shut_down_at_once() -> None:
     assert cluster.partition("t").isr == (1,)
 
 
-def test_leader_hands_over_before_it_shuts_down() -> None:
-    """It may go only when every live broker has heard of the new leaders (KIP-841)."""
+def test_controlled_shutdown_moves_leadership_first() -> None:
+    """The broker may stop only after all live brokers have seen the new leaders (KIP-841)."""
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))
     first = cluster.heartbeat(1, want_shut_down=True)
@@ -168,8 +164,7 @@ def test_leader_hands_over_before_it_shuts_down() -> None:
     assert cluster.image.brokers[1].fenced
 
 
-def test_broker_on_its_way_out_is_in_no_new_isr() -> None:
-    """It still serves clients, but gets nothing new."""
+def test_broker_in_controlled_shutdown_is_left_out_of_new_isrs() -> None:
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))
     cluster.heartbeat(1, want_shut_down=True)
@@ -178,8 +173,7 @@ def test_broker_on_its_way_out_is_in_no_new_isr() -> None:
     assert (cluster.partition("u").leader, cluster.partition("u").isr) == (2, (2,))
 
 
-def test_restarted_broker_is_fully_back() -> None:
-    """The mark of its shutdown does not outlive its registration."""
+def test_restart_clears_the_controlled_shutdown_state() -> None:
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))
     cluster.heartbeat(1, want_shut_down=True)
@@ -189,8 +183,7 @@ def test_restarted_broker_is_fully_back() -> None:
     assert cluster.image.is_active(1)
 
 
-def test_unregistered_broker_is_gone() -> None:
-    """Its id is free, and an id that is free cannot be freed."""
+def test_unregister_removes_the_broker_and_fails_the_second_time() -> None:
     cluster = Cluster(2)
     cluster.carry_out(cluster.controller.unregister_broker(2))
     assert list(cluster.image.brokers) == [1]
@@ -200,7 +193,6 @@ def test_unregistered_broker_is_gone() -> None:
 
 
 def test_next_controller_gives_every_broker_a_fresh_session() -> None:
-    """Heartbeats to the former controller count for nothing, and against nobody."""
     old = Cluster(2)
     controller = Controller(BrokerConfig.parse(1), Seeds(1))
     controller.replay(old.records, len(old.records))
@@ -220,7 +212,7 @@ def test_next_controller_with_the_same_seed_draws_other_topic_ids() -> None:
     assert controller.create_topics(command).result[0].topic_id != first
 
 
-def test_first_controller_makes_its_min_isr_that_of_the_cluster() -> None:
+def test_first_controller_stores_its_min_isr_as_the_cluster_default() -> None:
     """Brokers with another value of their own then agree; the next controller adds nothing."""
     first = Cluster(0, {"min.insync.replicas": 2})
     [record] = first.records
@@ -232,8 +224,7 @@ def test_first_controller_makes_its_min_isr_that_of_the_cluster() -> None:
     assert other.image.topic_config("t").min_insync_replicas == 2
 
 
-def test_producer_ids_are_given_away_once() -> None:
-    """Blocks are disjoint, also across controllers."""
+def test_producer_id_blocks_do_not_overlap() -> None:
     cluster = Cluster(2)
     blocks = []
     for broker_id in (1, 2, 1):
@@ -248,15 +239,13 @@ def test_producer_ids_are_given_away_once() -> None:
         cluster.controller.allocate_producer_ids(AllocateProducerIds(1, -1))
 
 
-def test_elections_are_due_though_no_session_ever_ends() -> None:
-    """An active controller knows from the first moment on when to hold them."""
+def test_periodic_elections_are_scheduled_on_activation() -> None:
     cluster = Cluster(2, {"broker.session.timeout.ms": 1_000_000})
     cluster.controller.activate(7)
     assert cluster.controller.next_deadline_ms() == 300_007
 
 
-def test_preferred_leaders_are_elected_from_time_to_time() -> None:
-    """Every leader.imbalance.check.interval.seconds leaderships go back where they belong."""
+def test_preferred_leaders_are_elected_at_the_imbalance_check_interval() -> None:
     cluster = Cluster(2, {"broker.session.timeout.ms": 1_000_000})
     cluster.create_assigned("t", (1, 2))
     _tick(cluster, 0)
@@ -275,8 +264,8 @@ def test_preferred_leaders_are_elected_from_time_to_time() -> None:
     assert cluster.controller.next_deadline_ms() == 600_000
 
 
-def test_unclean_registration_leaves_isr_and_elr_and_others_are_elected() -> None:
-    """KIP-966: before the broker is registered, in one decision with it."""
+def test_registration_after_unclean_shutdown_removes_the_broker_from_isr_and_elr() -> None:
+    """KIP-966."""
     cluster = Cluster(3, {"min.insync.replicas": 2})
     cluster.create_assigned("t", (1, 2), (2, 1))
     for broker_id in (2, 3):
@@ -290,7 +279,7 @@ def test_unclean_registration_leaves_isr_and_elr_and_others_are_elected() -> Non
         assert (state.leader, state.isr, state.elr) == (2, (2,), ())
 
 
-def test_clean_registration_stays_eligible() -> None:
+def test_broker_stays_in_the_elr_after_a_clean_restart() -> None:
     """KIP-966: it has lost nothing since it left."""
     cluster = Cluster(2, {"min.insync.replicas": 2})
     cluster.create_assigned("t", (1, 2))
@@ -303,8 +292,8 @@ def test_clean_registration_stays_eligible() -> None:
     assert (state.leader, state.elr, state.recovering) == (1, (2,), False)
 
 
-def test_unregistered_broker_comes_back_uncleanly() -> None:
-    """Nobody remembers the registration in which it may have shut down."""
+def test_unregistered_broker_leaves_the_elr_when_it_registers_again() -> None:
+    """Without the old registration, the controller cannot verify a clean shutdown."""
     cluster = Cluster(2, {"min.insync.replicas": 2})
     cluster.create_assigned("t", (1, 2))
     cluster.carry_out(cluster.controller.unregister_broker(1))
@@ -313,8 +302,7 @@ def test_unregistered_broker_comes_back_uncleanly() -> None:
     assert cluster.partition("t").elr == ()
 
 
-def test_unclean_leaders_are_elected_from_time_to_time() -> None:
-    """Every unclean.leader.election.interval.ms, where the topic allows it."""
+def test_unclean_election_check_repeats_at_its_interval() -> None:
     config = {
         "broker.session.timeout.ms": 1_000_000,
         "auto.leader.rebalance.enable": False,

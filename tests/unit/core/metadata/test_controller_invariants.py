@@ -25,7 +25,7 @@ _REPLICAS = ((1, 2, 3), (2, 3, 1), (3, 1, 2), (1, 3, 2))
 
 
 def _propose(cluster: Cluster, chance: Random) -> None:
-    """Let somebody propose some ISR, right or wrong."""
+    """Send a random AlterPartition request, which may be invalid."""
     number = chance.randrange(len(_REPLICAS))
     state = cluster.partition("t", number)
     sender = state.leader if chance.random() < 0.8 else 1 + chance.randrange(3)
@@ -92,10 +92,9 @@ def _check_change(old: PartitionImage, new: PartitionImage, *, unclean: bool) ->
 
 
 @given(st.integers(0, 100_000), st.integers(1, 60), st.booleans())
-def test_partition_states_and_their_changes_are_always_legal(
+def test_partition_invariants_hold_under_random_broker_events(
     seed: int, steps: int, unclean: bool
 ) -> None:
-    """Epochs step by one; ISR and leader are live; who is from outside ISR and ELR is unclean."""
     cluster = _live_through(seed, steps, unclean=unclean)
     image = MetadataImage.empty(BrokerConfig.parse(1, {}))
     for offset, record in enumerate(cluster.records):
@@ -114,7 +113,6 @@ def test_partition_states_and_their_changes_are_always_legal(
 
 @given(st.integers(0, 100_000), st.integers(1, 60))
 def test_no_leader_epoch_has_two_leaders(seed: int, steps: int) -> None:
-    """One leader per partition and leader epoch, for ever."""
     leaders: dict[tuple[int, int], int] = {}
     for record in _live_through(seed, steps, unclean=True).records:
         if isinstance(record, PartitionChanged):

@@ -30,24 +30,21 @@ def test_deadline_is_the_first_periodic_check_after_a_session_expires() -> None:
     assert (liveness.expired(deadline_ms - 1_125), liveness.expired(deadline_ms)) == ([], [2])
 
 
-def test_longest_silent_broker_comes_first() -> None:
-    """Brokers are given up in the order in which they fell silent."""
+def test_expired_sessions_are_ordered_by_last_heartbeat() -> None:
     liveness = Liveness(_TIMEOUT_MS)
     for now_ms, broker_id in ((0, 3), (1, 1), (1, 2)):
         liveness.heartbeat(broker_id, now_ms)
     assert liveness.expired(20_000) == [3, 1, 2]
 
 
-def test_closed_session_is_forgotten() -> None:
-    """A fenced broker does not expire again."""
+def test_closed_session_does_not_expire() -> None:
     liveness = Liveness(_TIMEOUT_MS)
     liveness.heartbeat(1, 0)
     liveness.close(1)
     assert (1 in liveness, liveness.expired(20_000)) == (False, [])
 
 
-def test_shutdown_waits_until_every_live_broker_knows() -> None:
-    """Brokers that shut down themselves are not waited for; the first offset stands."""
+def test_controlled_shutdown_waits_until_active_brokers_catch_up() -> None:
     liveness = Liveness(_TIMEOUT_MS)
     for broker_id in (1, 2, 3):
         liveness.heartbeat(broker_id, 0, 10)
@@ -59,8 +56,7 @@ def test_shutdown_waits_until_every_live_broker_knows() -> None:
     assert liveness.may_shut_down(1)
 
 
-def test_only_the_epoch_of_the_last_registration_tells_of_a_clean_shutdown() -> None:
-    """KIP-966: without one, or with an older one, the shutdown counts as unclean."""
+def test_shutdown_is_clean_only_if_the_previous_broker_epoch_matches() -> None:
     former = BrokerImage(1, 7, uuid.UUID(int=1), "h", 1, None, fenced=True)
     assert is_clean_shutdown(former, 7)
     assert not is_clean_shutdown(former, 6)

@@ -41,8 +41,9 @@ def proof(image: MetadataImage) -> bytes:
 
 
 @pytest.mark.parametrize(("lifetime_ms", "expires_ms", "most_ms"), [(-1, 300, 1000), (5, 5, 5)])
-def test_new_token_has_both_limits(lifetime_ms: int, expires_ms: int, most_ms: int) -> None:
-    """It must be renewed before the first one, and ends at the second."""
+def test_new_token_has_an_expiry_time_and_a_maximum_lifetime(
+    lifetime_ms: int, expires_ms: int, most_ms: int
+) -> None:
     token = image_with_token(lifetime_ms).delegation_tokens["id"]
     assert (token.expires_ms, token.expires_ms_max) == (expires_ms, most_ms)
 
@@ -51,8 +52,9 @@ def test_new_token_has_both_limits(lifetime_ms: int, expires_ms: int, most_ms: i
     ("now_ms", "period_ms", "expires_ms"),
     [(100, -1, 400), (100, 50, 150), (100, 9999, 400), (300, 0, 600)],
 )
-def test_renewed_token_expires_later(now_ms: int, period_ms: int, expires_ms: int) -> None:
-    """Renewal sets a new expiry time, which is earlier if the period is short."""
+def test_renewal_sets_the_expiry_time_from_the_renew_period(
+    now_ms: int, period_ms: int, expires_ms: int
+) -> None:
     image = image_with_token()
     decision = renew_token(image, proof(image), RENEWER, period_ms, now_ms)
     after, _ = image.apply(decision.records, 2)
@@ -60,7 +62,6 @@ def test_renewed_token_expires_later(now_ms: int, period_ms: int, expires_ms: in
 
 
 def test_token_is_not_renewed_beyond_its_lifetime() -> None:
-    """It ends at the maximum."""
     image = image_with_token()
     for now_ms in (300, 600, 900):
         decision = renew_token(image, proof(image), OWNER, -1, now_ms)
@@ -78,8 +79,9 @@ def test_negative_period_deletes_the_token() -> None:
 
 
 @pytest.mark.parametrize("change", [renew_token, expire_token])
-def test_changes_are_refused(change: object) -> None:
-    """The first error that applies is the answer."""
+def test_renew_and_expire_reject_invalid_requests_with_the_matching_error(
+    change: object,
+) -> None:
     image = image_with_token()
     off = MetadataImage.empty(BrokerConfig.parse(1, {}))
     for given, key, user, now_ms, error in (
@@ -100,8 +102,7 @@ def test_expired_tokens_are_removed() -> None:
     assert image.apply(remove_expired_tokens(image, 301).records, 2)[0].delegation_tokens == {}
 
 
-def test_users_see_their_tokens() -> None:
-    """Others need a permission."""
+def test_token_is_visible_to_owner_requester_renewer_and_authorized_users() -> None:
     image = image_with_token()
 
     def seen(user: Principal, *owners: Principal, may_see: bool = False) -> list[str]:
@@ -115,8 +116,7 @@ def test_users_see_their_tokens() -> None:
     assert seen(OWNER, STRANGER, may_see=True) == []
 
 
-def test_token_is_an_account_of_its_owner() -> None:
-    """Without a secret, no token is valid."""
+def test_token_authenticates_as_its_owner() -> None:
     image = image_with_token()
     account = token_account(image, "id", 1, b"salt")
     assert account is not None

@@ -28,8 +28,7 @@ def _delete(cluster: Cluster, *refs: TopicRef) -> list[DeletedTopic]:
     return list(cluster.carry_out(cluster.controller.delete_topics(DeleteTopics(refs))))
 
 
-def test_topic_goes_by_name_or_by_id_with_its_configs() -> None:
-    """Both ways lead to the same topic, and nothing of it stays."""
+def test_topic_is_deleted_by_name_or_id_with_its_configs() -> None:
     cluster = _cluster()
     a, b = cluster.image.topics["a"].topic_id, cluster.image.topics["b"].topic_id
     results = _delete(cluster, TopicRef("a"), TopicRef(topic_id=b))
@@ -66,16 +65,16 @@ def test_topic_goes_by_name_or_by_id_with_its_configs() -> None:
         ),
     ],
 )
-def test_bad_reference_is_refused_alone(ref: TopicRef, error: ErrorCode, message: str) -> None:
-    """The other topics of the request are deleted all the same."""
+def test_invalid_topic_does_not_block_other_deletions(
+    ref: TopicRef, error: ErrorCode, message: str
+) -> None:
     cluster = _cluster()
     results = _delete(cluster, ref, TopicRef("b"))
     assert (results[0].error, results[0].message) == (error, message)
     assert sorted(cluster.image.topics) == ["a"]
 
 
-def test_topic_named_twice_stays() -> None:
-    """A request that names a topic twice is refused and does not delete it."""
+def test_deletion_with_a_duplicate_topic_name_is_rejected() -> None:
     cluster = _cluster()
     [result] = _delete(cluster, TopicRef("a"), TopicRef("a"))
     assert (result.error, result.message) == (
@@ -86,8 +85,7 @@ def test_topic_named_twice_stays() -> None:
 
 
 @pytest.mark.parametrize("name_first", [True, False])
-def test_topic_named_and_identified_stays(name_first: bool) -> None:
-    """A name and an id of one topic in one request cancel each other."""
+def test_deletion_of_one_topic_by_both_name_and_id_is_rejected(name_first: bool) -> None:
     cluster = _cluster()
     refs = [TopicRef("a"), TopicRef(topic_id=cluster.image.topics["a"].topic_id)]
     [result] = _delete(cluster, *(refs if name_first else refs[::-1]))
@@ -103,7 +101,7 @@ def test_deletion_can_be_switched_off() -> None:
     assert raised.value.code is ErrorCode.TOPIC_DELETION_DISABLED
 
 
-def test_topic_above_the_quota_stays() -> None:
+def test_deletion_over_the_mutation_quota_is_throttled() -> None:
     """Each topic is charged with its partitions, and refused on its own."""
     cluster = _cluster()
     charged = []

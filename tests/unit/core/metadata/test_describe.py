@@ -24,15 +24,13 @@ def _named(entries: list[ConfigEntry], name: str) -> ConfigEntry:
     return entry
 
 
-def test_topic_has_the_configs_of_kafka() -> None:
-    """37 configs, none of them Kafka's internal one."""
+def test_describe_topic_lists_all_public_configs() -> None:
     entries = describe_topic(_image({}), "t")
     assert len(entries) == 37
     assert not [entry.name for entry in entries if entry.name.startswith("internal")]
 
 
-def test_broker_has_the_configs_of_kafka() -> None:
-    """350 configs, as Apache Kafka 4.4.0 answers."""
+def test_describe_broker_lists_as_many_configs_as_kafka() -> None:
     assert len(describe_broker(_image({}))) == 350
 
 
@@ -61,22 +59,20 @@ def test_sources_come_in_order_of_precedence() -> None:
     )
 
 
-def test_synonyms_begin_with_the_first_name() -> None:
-    """A default in hours alone is no synonym of retention.ms: Kafka shows none."""
+def test_default_retention_ms_has_no_synonyms() -> None:
+    """Kafka does not list the default of log.retention.hours here either."""
     entry = _named(describe_topic(_image({}), "t"), "retention.ms")
     assert (entry.value, entry.config_source, entry.synonyms) == ("604800000", 5, ())
 
 
-def test_stronger_synonym_of_another_name_is_left_out() -> None:
-    """Beside log.retention.ms, log.retention.hours is described by its own default only."""
+def test_synonyms_omit_configs_of_higher_precedence() -> None:
     entries = describe_broker(_image({"log.retention.ms": "1"}))
     assert _named(entries, "log.retention.hours").synonyms == (
         ConfigSynonym("log.retention.hours", "168", 5),
     )
 
 
-def test_static_config_is_marked_and_printed_as_read() -> None:
-    """Spelling in the file does not show."""
+def test_static_config_is_shown_normalized_and_read_only() -> None:
     entry = _named(
         describe_broker(_image({"auto.create.topics.enable": " FALSE "})),
         "auto.create.topics.enable",
@@ -84,8 +80,7 @@ def test_static_config_is_marked_and_printed_as_read() -> None:
     assert (entry.value, entry.config_source, entry.read_only) == ("false", 4, True)
 
 
-def test_topic_config_is_printed_as_read() -> None:
-    """Blanks around a value and case do not show, in the value and among its synonyms."""
+def test_topic_config_values_are_shown_normalized() -> None:
     image = _image(
         {},
         (TOPIC_RESOURCE, "t", "cleanup.policy", "compact, delete"),
@@ -97,7 +92,7 @@ def test_topic_config_is_printed_as_read() -> None:
     assert _named(entries, "preallocate").value == "true"
 
 
-def test_node_id_stands_under_both_its_names() -> None:
+def test_node_id_is_also_shown_as_broker_id() -> None:
     """Tools look for broker.id, KRaft has node.id."""
     entries = describe_broker(_image({}))
     for name in ("node.id", "broker.id"):
@@ -112,14 +107,13 @@ def test_passwords_are_never_shown() -> None:
 
 
 def test_unknown_dynamic_config_is_treated_as_a_secret() -> None:
-    """Nobody knows what a plug-in keeps there."""
+    """It could be a plugin's password."""
     image = _image({}, (BROKER_RESOURCE, "1", "my.plugin.setting", "x"))
     entry = _named(describe_broker(image), "my.plugin.setting")
     assert (entry.value, entry.is_sensitive, entry.config_type) == (None, True, 0)
 
 
-def test_default_of_all_brokers_lists_what_was_set() -> None:
-    """Resource "" holds dynamic defaults and nothing else."""
+def test_cluster_default_resource_lists_only_dynamic_defaults() -> None:
     image = _image(
         {"log.retention.ms": "1"},
         (BROKER_RESOURCE, "", "log.retention.ms", "2"),
@@ -131,7 +125,6 @@ def test_default_of_all_brokers_lists_what_was_set() -> None:
 
 
 def test_internal_config_shows_only_when_set() -> None:
-    """internal.segment.bytes is there for who uses it."""
     image = _image({}, (TOPIC_RESOURCE, "t", "internal.segment.bytes", "100"))
     assert _named(describe_topic(image, "t"), "internal.segment.bytes").value == "100"
 

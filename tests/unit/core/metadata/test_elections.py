@@ -1,4 +1,4 @@
-"""Elections that somebody asks for, and those that are due from time to time."""
+"""ElectLeaders requests and periodic leader elections."""
 
 from __future__ import annotations
 
@@ -67,8 +67,7 @@ def dead() -> Cluster:
     return cluster
 
 
-def test_preferred_leader_gets_its_partition_back_when_in_sync() -> None:
-    """A restarted broker leads again what it should, once it has caught up (KIP-460)."""
+def test_preferred_election_restores_an_in_sync_preferred_leader() -> None:
     cluster = moved()
     assert elect(cluster, ElectionType.PREFERRED, ("t", 0)) == (ElectionResult("t", 0),)
     assert cluster.partition("t").leader == 1
@@ -76,8 +75,7 @@ def test_preferred_leader_gets_its_partition_back_when_in_sync() -> None:
     assert again.error is ErrorCode.ELECTION_NOT_NEEDED
 
 
-def test_preferred_leader_that_is_not_in_sync_is_not_available() -> None:
-    """KIP-460: who may lack records gets nothing back."""
+def test_preferred_election_fails_if_the_replica_is_out_of_sync() -> None:
     cluster = Cluster(3)
     cluster.create_assigned("t", (1, 2, 3))
     cluster.fence(1)
@@ -86,8 +84,8 @@ def test_preferred_leader_that_is_not_in_sync_is_not_available() -> None:
     assert result.error is ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
 
 
-def test_unclean_election_is_for_a_partition_without_a_leader() -> None:
-    """KIP-460: any live replica then, whatever the topic allows; counted as unclean."""
+def test_unclean_election_elects_a_live_replica_for_an_offline_partition() -> None:
+    """An explicit request ignores unclean.leader.election.enable (KIP-460)."""
     cluster = dead()
     assert elect(cluster, ElectionType.UNCLEAN, ("t", 0)) == (ElectionResult("t", 0),)
     state = cluster.partition("t")
@@ -97,8 +95,7 @@ def test_unclean_election_is_for_a_partition_without_a_leader() -> None:
     assert again.error is ErrorCode.ELECTION_NOT_NEEDED
 
 
-def test_unclean_election_without_a_living_replica_finds_nobody() -> None:
-    """ELIGIBLE_LEADERS_NOT_AVAILABLE: one of them must be there at least."""
+def test_unclean_election_fails_without_a_live_replica() -> None:
     cluster = dead()
     cluster.fence(2)
     cluster.fence(3)
@@ -107,16 +104,14 @@ def test_unclean_election_without_a_living_replica_finds_nobody() -> None:
 
 
 @pytest.mark.parametrize("partition", [("nope", 0), ("t", 1), ("t", -1)])
-def test_unknown_partition_is_refused_alone(partition: tuple[str, int]) -> None:
-    """The others of the request are elected all the same."""
+def test_unknown_partition_does_not_block_other_elections(partition: tuple[str, int]) -> None:
     cluster = moved()
     first, second = elect(cluster, ElectionType.PREFERRED, partition, ("t", 0))
     assert first.error is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     assert (second.error, cluster.partition("t").leader) == (ErrorCode.NONE, 1)
 
 
-def test_all_partitions_answer_only_where_an_election_was_needed() -> None:
-    """Partitions that already have their preferred leader are left out of the response."""
+def test_election_for_all_partitions_omits_those_that_need_none() -> None:
     cluster = moved()
     cluster.create_assigned("u", (2, 3))
     assert elect(cluster, ElectionType.PREFERRED) == (ElectionResult("t", 0),)
@@ -131,15 +126,13 @@ def test_partition_named_twice_is_elected_once() -> None:
     ]
 
 
-def test_unknown_type_of_election_is_refused_whole() -> None:
-    """There are two."""
+def test_unknown_election_type_gets_invalid_request() -> None:
     with pytest.raises(KafkaError) as raised:
         elect(moved(), 2, ("t", 0))
     assert raised.value.code is ErrorCode.INVALID_REQUEST
 
 
-def test_election_from_the_elr_is_counted_apart() -> None:
-    """KIP-966: nothing is lost by it."""
+def test_election_from_the_elr_is_not_counted_as_unclean() -> None:
     cluster = Cluster(2, {"min.insync.replicas": 2})
     cluster.create_assigned("t", (1, 2))
     cluster.fence(1)
@@ -150,8 +143,7 @@ def test_election_from_the_elr_is_counted_apart() -> None:
     assert (counts.from_elr, counts.unclean) == (1, 0)
 
 
-def test_due_elections_are_those_that_change_something() -> None:
-    """Preferred leaders in sync get their place; without a clean leader a topic waits."""
+def test_periodic_elections_skip_partitions_without_an_eligible_new_leader() -> None:
     [record] = preferred_elections(moved().image)
     assert (record.leader, record.leader_epoch) == (1, 2)
     assert unclean_elections(moved().image) == []
@@ -160,15 +152,13 @@ def test_due_elections_are_those_that_change_something() -> None:
 
 
 def test_timer_holds_elections_once_in_each_period() -> None:
-    """The first period begins when it is first asked."""
     image = moved().image
     timer = ElectionTimer(100, preferred_elections)
     held = [len(timer.elections(image, now_ms)) for now_ms in (0, 99, 100, 150, 200)]
     assert held == [0, 0, 1, 0, 1]
 
 
-def test_timer_goes_on_at_once_where_one_turn_is_not_enough() -> None:
-    """A turn holds a bounded number of elections."""
+def test_election_timer_fires_again_immediately_after_a_full_batch() -> None:
     image = moved(partitions=elections.ELECTIONS_MAX + 1).image
     timer = ElectionTimer(100, preferred_elections)
     timer.elections(image, 0)

@@ -31,7 +31,7 @@ def _set_min_isr(cluster: Cluster, broker: str, value: str) -> int:
     return int(result.error)
 
 
-def test_brokers_have_their_own_min_isr_while_elr_is_off() -> None:
+def test_per_broker_min_isr_is_allowed_only_while_elr_is_off() -> None:
     """Switched on, ELR needs one value: that of the controller, unless there is a default."""
     cluster = Cluster(2, {MIN_ISR: 2}, release="4.0")
     assert not cluster.image.broker_overrides(1)
@@ -44,8 +44,7 @@ def test_brokers_have_their_own_min_isr_while_elr_is_off() -> None:
     assert not _set_min_isr(cluster, "1", "1")
 
 
-def test_level_outside_of_the_release_is_refused() -> None:
-    """Nothing changes."""
+def test_unsupported_feature_level_is_rejected() -> None:
     cluster = Cluster(1, release="4.0")
     with pytest.raises(KafkaError, match="only supports versions 0-1"):
         _set_level(cluster, ELR_VERSION, 2)

@@ -72,8 +72,9 @@ def test_applying_at_once_equals_applying_one_by_one(
 
 
 @given(st.integers(0, 10_000), st.integers(1, 40), st.data())
-def test_old_image_stays_as_it_was(seed: int, steps: int, data: st.DataObject) -> None:
-    """Applying more records never shows in an image that someone still holds."""
+def test_applying_records_does_not_modify_the_old_image(
+    seed: int, steps: int, data: st.DataObject
+) -> None:
     records = _busy_cluster(seed, steps).records
     cut = data.draw(st.integers(0, len(records)))
     old, _ = _EMPTY.apply(records[:cut], cut)
@@ -126,8 +127,7 @@ def test_untouched_topics_are_shared_between_images() -> None:
     assert delta.partitions_changed == (TopicPartition("a", 0),)
 
 
-def test_recreated_topic_is_removed_and_created() -> None:
-    """Under the same name a new id lives: the delta says both."""
+def test_delta_lists_a_recreated_topic_as_removed_and_created() -> None:
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
     old = cluster.image
@@ -141,8 +141,7 @@ def test_recreated_topic_is_removed_and_created() -> None:
     assert new.topic_by_id(old_id) is None
 
 
-def test_short_lived_topic_leaves_no_trace() -> None:
-    """A topic that came and went within one batch concerns nobody."""
+def test_delta_omits_a_topic_created_and_deleted_in_one_batch() -> None:
     cluster = Cluster()
     old = cluster.image
     cluster.create(NewTopic("a", 3, 1, configs=(("retention.ms", "5"),)))
@@ -157,8 +156,7 @@ def test_short_lived_topic_leaves_no_trace() -> None:
     assert (new.topics, new.configs) == ({}, old.configs)
 
 
-def test_unknown_partitions_are_none() -> None:
-    """Look-ups of what is not there answer None, negative numbers included."""
+def test_lookup_of_an_unknown_partition_returns_none() -> None:
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
     image = cluster.image
@@ -167,15 +165,13 @@ def test_unknown_partitions_are_none() -> None:
     assert image.partition(TopicPartition("a", -1)) is None
 
 
-def test_alive_brokers_are_the_unfenced_ones_by_id() -> None:
-    """Clients are shown no fenced broker."""
+def test_alive_brokers_excludes_fenced_brokers() -> None:
     cluster = Cluster(3)
     cluster.fence(2)
     assert [broker.broker_id for broker in cluster.image.alive_brokers()] == [1, 3]
 
 
-def test_topic_config_follows_topic_then_broker_then_all_brokers() -> None:
-    """A topic's config beats the broker's dynamic one, that the default of all, that the file."""
+def test_topic_config_precedence_is_topic_broker_cluster_then_static() -> None:
     image = MetadataImage.empty(BrokerConfig.parse(1, {"log.retention.ms": 1}))
     assert image.topic_config("t").retention_ms == 1
     for resource, name, config, wanted in (
@@ -191,15 +187,13 @@ def test_topic_config_follows_topic_then_broker_then_all_brokers() -> None:
     assert image.topic_config("other").retention_ms == 3
 
 
-def test_unknown_dynamic_names_govern_nothing() -> None:
-    """Kafka keeps dynamic broker configs that it does not know; so do we, without effect."""
+def test_unknown_dynamic_broker_config_has_no_effect() -> None:
     record = ConfigChanged(BROKER_RESOURCE, "1", "my.plugin.setting", "x")
     image, _ = _EMPTY.apply([record], 1)
     assert image.broker_config() == _EMPTY.broker_config()
 
 
-def test_epoch_is_that_of_the_last_batch() -> None:
-    """Without an epoch the old one stays."""
+def test_image_keeps_its_epoch_if_a_batch_gives_none() -> None:
     image, _ = _EMPTY.apply([], 3, epoch=5)
     later, _ = image.apply([], 4)
     assert (later.offset, later.epoch) == (4, 5)

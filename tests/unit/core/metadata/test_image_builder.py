@@ -1,4 +1,4 @@
-"""Records that do not fit the state they meet."""
+"""Metadata records that contradict the current image."""
 
 from __future__ import annotations
 
@@ -40,8 +40,8 @@ _OTHER_ID = uuid.UUID(int=99)
     ],
     ids=lambda record: type(record).__name__,
 )
-def test_record_on_something_unknown_is_a_bug(record: MetadataRecord) -> None:
-    """The log of a correct controller never holds such a record, so it is not passed over."""
+def test_record_inconsistent_with_the_image_raises_broker_bug(record: MetadataRecord) -> None:
+    """A correct controller never writes such a record, so it must not be skipped."""
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
     with pytest.raises(BrokerBug):
@@ -57,10 +57,9 @@ def test_record_on_something_unknown_is_a_bug(record: MetadataRecord) -> None:
         (-1, 0, 1),  # or stands still at one
     ],
 )
-def test_epochs_move_one_step_at_a_time(
+def test_partition_change_with_a_wrong_epoch_increment_raises_broker_bug(
     leader: int, leader_epoch: int, partition_epoch: int
 ) -> None:
-    """Each change is one partition epoch, each change of leader one leader epoch."""
     cluster = Cluster()
     cluster.create_assigned("a", (1, 2))
     topic_id = cluster.image.topics["a"].topic_id
@@ -69,8 +68,7 @@ def test_epochs_move_one_step_at_a_time(
         cluster.image.apply([record], cluster.image.offset + 1)
 
 
-def test_partitions_come_without_gaps() -> None:
-    """Partition n is created after n - 1."""
+def test_gap_in_partition_numbers_raises_broker_bug() -> None:
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
     topic_id = cluster.image.topics["a"].topic_id
@@ -79,8 +77,7 @@ def test_partitions_come_without_gaps() -> None:
         cluster.image.apply([record], cluster.image.offset + 1)
 
 
-def test_image_never_goes_back() -> None:
-    """An end offset below the present one is a bug."""
+def test_decreasing_image_offset_raises_broker_bug() -> None:
     cluster = Cluster()
     with pytest.raises(BrokerBug):
         cluster.image.apply([], cluster.image.offset - 1)

@@ -74,26 +74,23 @@ def _change(
 def test_clean_election_takes_the_first_live_replica_in_sync(
     leader: int, isr: tuple[int, ...], alive: tuple[int, ...], elected: int
 ) -> None:
-    """The present leader stays if it may; nobody from outside the ISR ever leads."""
+    """The current leader stays if it is still eligible."""
     assert elect(_partition(leader, isr), isr, alive.__contains__) == (elected, False)
 
 
-def test_unclean_election_needs_an_isr_without_life() -> None:
-    """While anyone in the ISR is alive the election is clean, whatever the topic allows."""
+def test_election_is_unclean_only_if_no_isr_member_is_alive() -> None:
     alive = (2, 3).__contains__
     assert elect(_partition(1, (1, 3)), (1, 3), alive, unclean=True) == (3, False)
     assert elect(_partition(1, (1,)), (1,), alive, unclean=True) == (2, True)
 
 
 def test_preferred_election_moves_only_to_a_replica_in_sync() -> None:
-    """The preferred leader gets its place back when it has caught up."""
     alive = (1, 2, 3).__contains__
     assert elect(_partition(2, (1, 2)), (1, 2), alive, preferred=True) == (1, False)
     assert elect(_partition(2, (2, 3)), (2, 3), alive, preferred=True) == (2, False)
 
 
-def test_eligible_replica_leads_only_where_the_isr_is_empty() -> None:
-    """KIP-966: an ELR member may be elected when no ISR member is left."""
+def test_elr_member_is_elected_only_if_the_isr_is_empty() -> None:
     alive = (1, 2, 3).__contains__
     gone = _partition(NO_LEADER, (), (2, 3))
     assert elect(gone, (), alive, elr=(2, 3)) == (2, False)
@@ -114,20 +111,19 @@ def test_eligible_replica_leads_only_where_the_isr_is_empty() -> None:
         ((), (), (), (1, 2, 3), (NO_LEADER, False)),
     ],
 )
-def test_last_known_leader_leads_again_where_nobody_is_known_to_be_complete(
+def test_last_known_leader_is_elected_if_isr_and_elr_are_empty(
     isr: tuple[int, ...],
     elr: tuple[int, ...],
     last: tuple[int, ...],
     alive: tuple[int, ...],
     elected: tuple[int, bool],
 ) -> None:
-    """KIP-966: with ISR and ELR empty, the last known leader is elected, uncleanly, when it is back."""
+    """This election counts as unclean (KIP-966)."""
     partition = _partition(NO_LEADER, isr, elr, last)
     assert elect(partition, isr, alive.__contains__, elr=elr) == elected
 
 
-def test_last_known_leader_comes_before_any_other_replica() -> None:
-    """KIP-966: also where any live replica would do."""
+def test_unclean_election_prefers_the_last_known_leader() -> None:
     partition = _partition(NO_LEADER, (), (), (3,))
     assert elect(partition, (), (1, 3).__contains__, unclean=True) == (3, True)
     assert elect(partition, (), (1,).__contains__, unclean=True) == (1, True)
@@ -148,7 +144,7 @@ def test_last_known_leader_comes_before_any_other_replica() -> None:
         ((1,), (2,), (), 2, (1,), (2,)),
     ],
 )
-def test_who_leaves_an_isr_that_is_too_small_is_eligible(
+def test_replicas_leaving_an_isr_below_min_isr_join_the_elr(
     old_isr: tuple[int, ...],
     old_elr: tuple[int, ...],
     isr: tuple[int, ...],
@@ -161,8 +157,7 @@ def test_who_leaves_an_isr_that_is_too_small_is_eligible(
     assert eligible_leader_replicas(partition, isr, min_isr, unclean_shutdown) == elr
 
 
-def test_last_known_leader_is_kept_while_there_is_none() -> None:
-    """KIP-966: noted when the partition first becomes leaderless, cleared by the next leader."""
+def test_last_known_leader_is_kept_while_the_partition_is_offline() -> None:
     assert last_known_leader(_partition(2, (2,)), (), NO_LEADER) == (2,)
     assert last_known_leader(_partition(NO_LEADER, (), (1,), (2,)), (), NO_LEADER) == (2,)
     assert last_known_leader(_partition(NO_LEADER, (), (1,), (2,)), (1,), 1) == ()
@@ -184,16 +179,14 @@ def test_isr_change_moves_the_partition_epoch_only() -> None:
     assert record.isr == (1, 2)
 
 
-def test_change_of_leader_moves_both_epochs() -> None:
-    """Every change of leader, to nobody included, starts a new leader epoch."""
+def test_leader_change_bumps_leader_epoch_and_partition_epoch() -> None:
     moved = _change(_partition(1, (1, 2)), (2,), (2,))
     lost = _change(_partition(1, (1, 2)), (), ())
     assert (moved.leader, moved.leader_epoch, moved.partition_epoch) == (2, 6, 9)
     assert (lost.leader, lost.leader_epoch, lost.partition_epoch) == (NO_LEADER, 6, 9)
 
 
-def test_last_member_leaves_an_empty_isr_and_is_eligible() -> None:
-    """KIP-966: the ISR may be empty; then there is no leader, and who was in it is in the ELR."""
+def test_last_isr_member_moves_to_the_elr() -> None:
     record = _change(_partition(1, (1,), (2,)), (), (3,))
     assert (record.leader, record.isr, record.elr) == (NO_LEADER, (), (1, 2))
     assert record.last_known_elr == (1,)
@@ -206,34 +199,31 @@ def test_leader_from_the_elr_is_the_new_isr() -> None:
     assert (record.recovering, record.last_known_elr, record.leader_epoch) == (False, (), 6)
 
 
-def test_leader_from_the_elr_may_be_enough() -> None:
-    """With min.insync.replicas 1 nobody else is eligible beside it."""
+def test_election_from_the_elr_clears_the_elr_if_min_isr_is_one() -> None:
     record = _change(_partition(NO_LEADER, (), (1, 2), (1,)), (), (2,), min_isr=1)
     assert (record.leader, record.isr, record.elr) == (2, (2,), ())
 
 
-def test_unclean_leader_is_alone_and_recovering() -> None:
-    """After an unclean election nobody else is known to agree with the leader (KIP-704)."""
+def test_unclean_leader_is_the_only_isr_member_and_is_recovering() -> None:
+    """KIP-704."""
     record = _change(_partition(1, (1,), (3,)), (), (2,), unclean=True)
     assert (record.leader, record.isr, record.elr, record.recovering) == (2, (2,), (), True)
 
 
-def test_unclean_shutdown_ends_eligibility() -> None:
-    """KIP-966: who may have lost its tail is neither in the ISR nor in the ELR."""
+def test_unclean_shutdown_excludes_a_replica_from_the_elr() -> None:
+    """The replica may have lost unflushed records (KIP-966)."""
     record = _change(_partition(1, (1,), (2,)), (), (), unclean_shutdown=(1,))
     assert (record.leader, record.isr, record.elr) == (NO_LEADER, (), (2,))
     assert record.last_known_elr == (1,)
 
 
-def test_nothing_new_is_no_record() -> None:
-    """A state that already holds is not written again."""
+def test_unchanged_partition_produces_no_record() -> None:
     partition = _partition(1, (1, 2))
     alive = (1, 2).__contains__
     assert change_partition(_ID, 0, partition, (1, 2), alive, min_isr=2) is None
 
 
-def test_recovered_leader_is_a_change_of_its_own() -> None:
-    """The end of recovery is written though ISR and leader stay."""
+def test_end_of_leader_recovery_is_recorded_without_a_leader_epoch_bump() -> None:
     record = _change(_partition(2, (2,), recovering=True), (2,), (2,), recovering=False)
     assert (record.recovering, record.leader_epoch) == (False, 5)
 
@@ -246,7 +236,7 @@ def test_new_partition_starts_with_its_live_replicas_in_sync() -> None:
     assert created_partition(_ID, 4, (3, 1, 2), ().__contains__) is None
 
 
-def test_fencing_all_and_coming_back_brings_an_eligible_leader_back() -> None:
+def test_only_an_elr_member_is_elected_after_all_brokers_were_fenced() -> None:
     """KIP-966: with min.insync.replicas 2 the last two of the ISR are eligible, the first is not."""
     cluster = Cluster(3, {"min.insync.replicas": 2})
     cluster.create_assigned("t", (1, 2, 3))

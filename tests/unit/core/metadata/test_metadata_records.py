@@ -64,13 +64,12 @@ _SAMPLES: list[MetadataRecord] = [
 
 
 @pytest.mark.parametrize("record", _SAMPLES, ids=lambda record: type(record).__name__)
-def test_bytes_give_the_record_back(record: MetadataRecord) -> None:
-    """Every kind of record survives the log."""
+def test_metadata_record_round_trips(record: MetadataRecord) -> None:
     assert decode_record(encode_record(record)) == record
 
 
-def test_types_keep_their_numbers() -> None:
-    """The number of a type in the log never changes: old logs must stay readable."""
+def test_record_type_ids_are_stable() -> None:
+    """Old logs must stay readable."""
     numbers = {type(record).__name__: encode_record(record)[1] for record in _SAMPLES}
     assert numbers == {
         "BrokerRegistered": 0,
@@ -97,8 +96,7 @@ def test_types_keep_their_numbers() -> None:
 
 
 @given(st.binary(max_size=40))
-def test_arbitrary_bytes_are_a_record_or_refused(data: bytes) -> None:
-    """Bytes that are no record raise BrokerBug, nothing else."""
+def test_arbitrary_bytes_decode_or_raise_broker_bug(data: bytes) -> None:
     try:
         decode_record(data)
     except BrokerBug:
@@ -110,6 +108,5 @@ def test_arbitrary_bytes_are_a_record_or_refused(data: bytes) -> None:
     "array", [[1, 1, 1, 12], [99, 0, 1, 12], [1, 0, 1], 5, [5, 0, "t", "x"]]
 )
 def test_unknown_version_type_or_shape_is_refused(array: object) -> None:
-    """A reader never guesses at what it does not know."""
     with pytest.raises(BrokerBug):
         decode_record(msgpack.packb(array))

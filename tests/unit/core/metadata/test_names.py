@@ -9,8 +9,7 @@ from minikafka.core.metadata.names import check_topic_name, collision_key, is_in
 
 
 @pytest.mark.parametrize("name", ["a", "A-1_2.3", "__consumer_offsets", "x" * 249, "..."])
-def test_legal_names_pass(name: str) -> None:
-    """Letters, digits, '.', '_' and '-' up to 249 of them name a topic."""
+def test_legal_topic_names_are_accepted(name: str) -> None:
     check_topic_name(name)
 
 
@@ -55,7 +54,6 @@ def test_dot_and_underscore_collide() -> None:
     assert collision_key("abc") is None
 
 
-def test_internal_topics_are_known() -> None:
-    """Metadata marks the topics that Kafka keeps for itself."""
+def test_internal_topics_are_recognized_by_exact_name() -> None:
     assert is_internal_topic("__consumer_offsets")
     assert not is_internal_topic("__consumer_offsetsx")

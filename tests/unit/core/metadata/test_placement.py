@@ -48,8 +48,9 @@ def test_replicas_spread_evenly_over_brokers(
 
 
 @given(st.integers(1, 7), st.integers(1, 12), st.integers(0, 1000))
-def test_leaders_differ_by_at_most_one(broker_count: int, partitions: int, seed: int) -> None:
-    """Without racks no broker leads two partitions more than another within a round."""
+def test_leader_counts_per_broker_differ_by_at_most_one(
+    broker_count: int, partitions: int, seed: int
+) -> None:
     brokers = [_broker(broker_id) for broker_id in range(broker_count)]
     placed = place(brokers, min(partitions, broker_count), 1, Random(seed))
     leaders = dict.fromkeys(range(broker_count), 0)
@@ -59,10 +60,9 @@ def test_leaders_differ_by_at_most_one(broker_count: int, partitions: int, seed:
 
 
 @given(st.integers(1, 4), st.integers(1, 3), st.integers(1, 8), st.data())
-def test_replicas_of_a_partition_spread_over_racks_within_one(
+def test_replica_counts_per_rack_differ_by_at_most_one(
     racks: int, per_rack: int, partitions: int, data: st.DataObject
 ) -> None:
-    """No rack holds two replicas more of a partition than another rack of the same size."""
     brokers = [_broker(n, f"rack-{n % racks}") for n in range(racks * per_rack)]
     factor = data.draw(st.integers(1, len(brokers)))
     seed = data.draw(st.integers(0, 1000))
@@ -101,15 +101,13 @@ def test_fenced_brokers_come_last_in_their_rack(fenced: set[int], seed: int) -> 
         assert sum(states) == max(0, 4 - (6 - len(fenced)))
 
 
-def test_broker_on_its_way_out_gets_nothing() -> None:
-    """A broker in controlled shutdown is given no new partitions."""
+def test_broker_in_controlled_shutdown_gets_no_replicas() -> None:
     brokers = [_broker(1), _broker(2, leaving=True), _broker(3)]
     placed = place(brokers, 6, 2, Random(1))
     assert {broker_id for replicas in placed for broker_id in replicas} == {1, 3}
 
 
-def test_same_generator_gives_the_same_placement() -> None:
-    """Nothing but the generator is left to chance."""
+def test_placement_is_deterministic_for_a_seed() -> None:
     brokers = [_broker(n, f"rack-{n % 2}") for n in range(5)]
     assert place(brokers, 20, 3, Random(4)) == place(brokers[::-1], 20, 3, Random(4))
 
@@ -140,7 +138,6 @@ _ALL_FENCED = "All brokers are currently fenced, or have all their log directori
 def test_impossible_placement_is_refused(
     brokers: list[BrokerImage], factor: int, message: str
 ) -> None:
-    """The refusal says what is missing."""
     with pytest.raises(KafkaError) as raised:
         place(brokers, 1, factor, Random(1))
     assert (raised.value.code, raised.value.message) == (

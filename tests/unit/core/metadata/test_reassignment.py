@@ -1,4 +1,4 @@
-"""Partitions on the move: begun, ended by the ISR, given up, listed."""
+"""Starting, completing, cancelling and listing partition reassignments."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def _move(
 
 
 def _propose(cluster: Cluster, *isr: int) -> IsrChangeResult:
-    """Let the leader, who knows all, propose an ISR."""
+    """Propose an ISR as the leader, with the current epochs."""
     state = cluster.partition("t")
     change = IsrChange(
         cluster.image.topics["t"].topic_id,
@@ -56,8 +56,7 @@ def _shape(state: PartitionImage) -> tuple[tuple[int, ...], ...]:
     return (state.replicas, state.isr, state.adding, state.removing)
 
 
-def test_move_adds_first_and_changes_neither_leader_nor_isr() -> None:
-    """The leader goes on in its epoch; the record says who comes and who will go (KIP-455)."""
+def test_starting_a_reassignment_changes_neither_leader_nor_isr() -> None:
     cluster = _cluster()
     assert _move(cluster, (4, 2, 3)) == MovedPartition("t", 0)
     state = cluster.partition("t")
@@ -65,7 +64,7 @@ def test_move_adds_first_and_changes_neither_leader_nor_isr() -> None:
     assert (state.leader, state.leader_epoch, state.partition_epoch) == (1, 0, 1)
 
 
-def test_isr_that_holds_all_targets_ends_the_move_in_the_same_record() -> None:
+def test_isr_expansion_completes_the_reassignment_in_one_record() -> None:
     """The removed replica leaves the assignment, and a new leader epoch fences its fetches."""
     cluster = _cluster()
     _move(cluster, (1, 2, 4))
@@ -78,8 +77,7 @@ def test_isr_that_holds_all_targets_ends_the_move_in_the_same_record() -> None:
     assert (result.error, result.isr, result.leader_epoch) == (ErrorCode.NONE, (1, 2, 4), 1)
 
 
-def test_leader_that_is_removed_hands_over_in_the_same_record() -> None:
-    """The first target leads, and the old leader hears that it no longer does."""
+def test_completing_a_reassignment_replaces_a_removed_leader() -> None:
     cluster = _cluster()
     _move(cluster, (4, 5))
     assert _propose(cluster, 1, 2, 3, 4).error is ErrorCode.NONE
@@ -98,8 +96,7 @@ def test_reassignment_completes_although_an_unchanged_replica_is_out_of_sync() -
     assert _shape(cluster.partition("t")) == ((1, 2, 4), (1, 4), (), ())
 
 
-def test_other_order_of_the_same_replicas_is_done_at_once() -> None:
-    """Nobody comes or goes, so there is nothing to wait for and no new leader epoch."""
+def test_reordering_replicas_completes_immediately() -> None:
     cluster = _cluster()
     _move(cluster, (3, 2, 1))
     state = cluster.partition("t")
@@ -107,8 +104,7 @@ def test_other_order_of_the_same_replicas_is_done_at_once() -> None:
     assert (state.leader, state.leader_epoch) == (1, 0)
 
 
-def test_replica_that_only_goes_is_gone_at_once() -> None:
-    """With the others in sync a smaller target waits for nobody."""
+def test_removal_only_reassignment_completes_immediately() -> None:
     cluster = _cluster()
     _move(cluster, (2, 3))
     state = cluster.partition("t")
@@ -116,8 +112,7 @@ def test_replica_that_only_goes_is_gone_at_once() -> None:
     assert (state.leader, state.leader_epoch) == (2, 1)
 
 
-def test_smaller_target_keeps_the_last_complete_replica() -> None:
-    """While the only replica in sync would go, it stays."""
+def test_replica_removal_waits_until_the_target_replicas_are_in_sync() -> None:
     cluster = _cluster()
     _propose(cluster, 1)
     _move(cluster, (2, 3))
@@ -128,8 +123,7 @@ def test_smaller_target_keeps_the_last_complete_replica() -> None:
     assert _shape(cluster.partition("t")) == ((2, 3), (2, 3), (), ())
 
 
-def test_move_given_up_is_undone() -> None:
-    """The new replica goes, though it was in sync; so the leader epoch moves."""
+def test_cancelled_reassignment_removes_the_adding_replicas() -> None:
     cluster = _cluster()
     _move(cluster, (4, 5, 1))
     _propose(cluster, 1, 2, 3, 4)
@@ -140,8 +134,7 @@ def test_move_given_up_is_undone() -> None:
 
 
 @pytest.mark.parametrize("unclean", [False, True])
-def test_move_is_not_given_up_where_that_loses_records(unclean: bool) -> None:
-    """Only a topic that allows unclean elections goes back to replicas out of sync."""
+def test_cancellation_that_loses_records_needs_unclean_election_enabled(unclean: bool) -> None:
     cluster = _cluster({"unclean.leader.election.enable": unclean})
     _move(cluster, (4, 5))
     _propose(cluster, 1, 4)
@@ -158,10 +151,9 @@ def test_move_is_not_given_up_where_that_loses_records(unclean: bool) -> None:
 
 
 @pytest.mark.parametrize(("fenced", "isr"), [((1,), (2,)), ((1, 2), (3,)), ((1, 2, 3), None)])
-def test_move_is_given_up_for_the_living(
+def test_cancelled_reassignment_elects_first_live_replica(
     fenced: tuple[int, ...], isr: tuple[int, ...] | None
 ) -> None:
-    """The first former replica that is alive; none of them, and the move stays."""
     cluster = _cluster({"unclean.leader.election.enable": True})
     _move(cluster, (4, 5))
     _propose(cluster, 1, 4)
@@ -177,16 +169,14 @@ def test_move_is_given_up_for_the_living(
         assert _shape(cluster.partition("t")) == ((1, 2, 3), isr, (), ())
 
 
-def test_new_target_takes_the_place_of_the_old_one() -> None:
-    """There is one move at a time; the second one merges with the first."""
+def test_new_reassignment_replaces_the_ongoing_one() -> None:
     cluster = _cluster()
     _move(cluster, (1, 2, 4))
     _move(cluster, (1, 2, 5))
     assert _shape(cluster.partition("t")) == ((1, 2, 5, 3, 4), (1, 2, 3), (5,), (3, 4))
 
 
-def test_partition_named_twice_is_moved_twice() -> None:
-    """The second wish of one request finds what the first has done."""
+def test_two_reassignments_of_a_partition_in_one_request_apply_in_order() -> None:
     cluster = _cluster()
     assert _move(cluster, (1, 2, 4), (1, 2, 5)).error is ErrorCode.NONE
     assert cluster.partition("t").replicas == (1, 2, 5, 3, 4)
@@ -205,8 +195,7 @@ def test_partition_named_twice_is_moved_twice() -> None:
         (Reassignment("t", 0, None), ErrorCode.NO_REASSIGNMENT_IN_PROGRESS),
     ],
 )
-def test_bad_wish_changes_nothing(move: Reassignment, error: ErrorCode) -> None:
-    """It is refused on its own, and said why where the code does not say it."""
+def test_invalid_reassignment_is_rejected(move: Reassignment, error: ErrorCode) -> None:
     cluster = _cluster()
     before = cluster.partition("t")
     command = AlterReassignments((move,))
@@ -216,8 +205,8 @@ def test_bad_wish_changes_nothing(move: Reassignment, error: ErrorCode) -> None:
     assert cluster.partition("t") == before
 
 
-def test_factor_may_be_held() -> None:
-    """A target of another size is refused, measured by what the partition has at rest (KIP-860)."""
+def test_reassignment_can_forbid_a_replication_factor_change() -> None:
+    """KIP-860."""
     cluster = _cluster()
     for target in ((1, 2), (1, 2, 3, 4)):
         result = _move(cluster, target, allow_factor_change=False)
@@ -226,8 +215,7 @@ def test_factor_may_be_held() -> None:
     assert _move(cluster, (1, 2, 5), allow_factor_change=False).error is ErrorCode.NONE
 
 
-def test_fenced_broker_may_be_a_target() -> None:
-    """The move waits until it is back and in sync."""
+def test_reassignment_may_target_a_fenced_broker() -> None:
     cluster = _cluster()
     cluster.fence(4)
     assert _move(cluster, (1, 2, 4)).error is ErrorCode.NONE
@@ -235,8 +223,7 @@ def test_fenced_broker_may_be_a_target() -> None:
     assert cluster.partition("t").adding == (4,)
 
 
-def test_moving_partitions_are_listed() -> None:
-    """All of them, or those asked for; what is at rest or unknown is left out."""
+def test_only_ongoing_reassignments_are_listed() -> None:
     cluster = _cluster()
     cluster.create_assigned("u", (1, 2), (2, 3))
     assert ongoing_reassignments(cluster.image, None) == []

@@ -42,8 +42,7 @@ def alter(
     ], decision.result
 
 
-def test_stored_keys_are_those_of_the_standard() -> None:
-    """The example of RFC 7677: user "user", password "pencil", 4096 iterations."""
+def test_stored_scram_keys_match_the_rfc_7677_example() -> None:
     salt = base64.b64decode("W22ZaJ0SNY7soEsUEjb6gQ==")
     salted = hashlib.pbkdf2_hmac("sha256", b"pencil", salt, 4096)
     wanted = ScramUpsertion("user", SHA_256, 4096, salt, salted)
@@ -63,8 +62,7 @@ def test_stored_keys_are_those_of_the_standard() -> None:
     assert hashlib.sha256(client_key).digest() == stored.stored_key
 
 
-def test_user_has_a_credential_of_each_mechanism() -> None:
-    """A description shows the iterations; a deleted credential is gone."""
+def test_credentials_are_stored_and_deleted_per_mechanism() -> None:
     image, _ = alter(Cluster().image, upsert("a"), upsert("b"))
     image, _ = alter(image, upsert("a", SHA_512, 8192))
     assert describe_scram_credentials(image, ["a"]) == [
@@ -85,10 +83,9 @@ def test_user_has_a_credential_of_each_mechanism() -> None:
         (ScramDeletion("a", SHA_256), ErrorCode.RESOURCE_NOT_FOUND),
     ],
 )
-def test_invalid_change_is_rejected(
+def test_invalid_credential_change_fails_only_its_own_user(
     wanted: ScramDeletion | ScramUpsertion, error: ErrorCode
 ) -> None:
-    """The credential of another user is stored."""
     image, results = alter(Cluster().image, wanted, upsert("b"))
     assert [(each.user, each.error) for each in results] == [
         ("b", ErrorCode.NONE),
@@ -97,7 +94,7 @@ def test_invalid_change_is_rejected(
     assert list(image.scram_credentials) == [("b", SHA_256)]
 
 
-def test_second_change_of_a_user_undoes_the_first() -> None:
+def test_several_changes_of_one_user_get_duplicate_resource() -> None:
     """Kafka rejects both, although the first one was valid."""
     image, results = alter(Cluster().image, upsert("a"), upsert("a", SHA_512), upsert("a"))
     assert [each.error for each in results] == [ErrorCode.DUPLICATE_RESOURCE]

@@ -28,7 +28,7 @@ from tests.unit.core.metadata.clusters import Cluster
 
 
 def busy() -> Cluster:
-    """Return a cluster in which everything that an image can hold has a value of its own."""
+    """Return a cluster with a non-default value in every part of its image."""
     cluster = Cluster(4, racks=("a", "b", "c", "d"))
     cluster.create(NewTopic("orders", 2, 3), NewTopic("events", 1, 2))
     topic = cluster.image.topics["orders"]
@@ -66,8 +66,7 @@ def busy() -> Cluster:
     return cluster
 
 
-def test_records_of_an_image_make_it_again() -> None:
-    """All of it, in the same order, through their bytes."""
+def test_image_round_trips_through_snapshot_records() -> None:
     image = busy().image
     records = [decode_record(encode_record(record)) for record in image_records(image)]
     again, _ = MetadataImage.empty(image.static_config).apply(
@@ -78,13 +77,11 @@ def test_records_of_an_image_make_it_again() -> None:
         assert list(made) == list(given)
 
 
-def test_records_of_nothing_are_none() -> None:
-    """An empty cluster has an empty snapshot."""
+def test_empty_image_has_no_snapshot_records() -> None:
     assert image_records(MetadataImage.empty(busy().image.static_config)) == []
 
 
-def test_difference_is_what_the_records_between_would_have_said() -> None:
-    """Changed, gone and new, each under its name."""
+def test_image_difference_lists_created_removed_and_changed_entities() -> None:
     cluster = busy()
     before = cluster.image
     cluster.create(NewTopic("more", 1, 1))
@@ -107,15 +104,14 @@ def test_difference_is_what_the_records_between_would_have_said() -> None:
 
 
 def test_same_images_have_no_difference() -> None:
-    """Whether they are one or two."""
     image = busy().image
     assert difference(image, image).empty
     other = replace(image, topics=dict(image.topics), brokers=dict(image.brokers))
     assert difference(image, other).empty
 
 
-def test_topic_made_anew_stands_in_both_lists() -> None:
-    """Its former replicas have to go, though the name is there."""
+def test_difference_lists_a_recreated_topic_as_removed_and_created() -> None:
+    """Brokers must delete the old replicas although the name still exists."""
     before = busy()
     topic_id = before.image.topics["orders"].topic_id
     cluster = busy()

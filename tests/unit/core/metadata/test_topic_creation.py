@@ -23,7 +23,6 @@ def _grow(
 
 
 def test_new_topic_has_its_partitions_replicas_and_configs() -> None:
-    """The result says what the image then holds."""
     cluster = Cluster(3)
     [result] = cluster.create(NewTopic("t", 4, 2, configs=(("retention.ms", "5"),)))
     topic = cluster.image.topics["t"]
@@ -34,8 +33,7 @@ def test_new_topic_has_its_partitions_replicas_and_configs() -> None:
     assert cluster.image.topic_config("t").retention_ms == 5
 
 
-def test_minus_one_takes_the_defaults_of_the_controller() -> None:
-    """num.partitions and default.replication.factor fill in."""
+def test_partition_count_and_replication_factor_default_to_controller_configs() -> None:
     cluster = Cluster(3, {"num.partitions": 5, "default.replication.factor": 3})
     [result] = cluster.create(NewTopic("t"))
     assert (result.num_partitions, result.replication_factor) == (5, 3)
@@ -54,8 +52,7 @@ def test_result_lists_all_configs_by_name_with_their_source() -> None:
     assert found["retention.ms"][0] == "3600000"
 
 
-def test_result_shows_configs_as_they_were_written() -> None:
-    """Blanks stay in the answer and in the record; what governs the log is what they mean."""
+def test_create_topics_returns_config_values_unnormalized() -> None:
     cluster = Cluster(1)
     given = (("retention.ms", " 5 "), ("cleanup.policy", "compact, delete"))
     [result] = cluster.create(NewTopic("t", configs=given))
@@ -65,8 +62,7 @@ def test_result_shows_configs_as_they_were_written() -> None:
     assert cluster.image.topic_config("t").cleanup_policy == ("compact", "delete")
 
 
-def test_topic_ids_differ_and_do_not_depend_on_earlier_topics_names() -> None:
-    """Ids are drawn from the seed: the same history gives the same ids, never one twice."""
+def test_topic_ids_are_unique_and_depend_only_on_the_seed() -> None:
     first = [result.topic_id for result in Cluster(1).create(*map(NewTopic, "abc"))]
     again = [result.topic_id for result in Cluster(1).create(*map(NewTopic, "xyz"))]
     other = [result.topic_id for result in Cluster(1, seed=2).create(*map(NewTopic, "abc"))]
@@ -74,8 +70,7 @@ def test_topic_ids_differ_and_do_not_depend_on_earlier_topics_names() -> None:
     assert len({*first, *other}) == 6
 
 
-def test_validation_alone_creates_nothing() -> None:
-    """With validate_only the answer is whole, the image untouched."""
+def test_validate_only_creates_no_topic() -> None:
     cluster = Cluster(1)
     [result] = cluster.create(NewTopic("t", 3, 1), validate_only=True)
     assert (result.error, result.num_partitions) == (ErrorCode.NONE, 3)
@@ -139,8 +134,9 @@ _COUNT = "Number of partitions was set to an invalid non-positive value."
         ),
     ],
 )
-def test_bad_topic_is_refused_alone(topic: NewTopic, error: ErrorCode, message: str) -> None:
-    """The code and the words are Kafka's; the other topic of the request is created."""
+def test_invalid_topic_does_not_block_other_creations(
+    topic: NewTopic, error: ErrorCode, message: str
+) -> None:
     cluster = Cluster(3)
     cluster.create(NewTopic("taken"), NewTopic("col.x"))
     refused, good = cluster.create(topic, NewTopic("good"))
@@ -150,8 +146,7 @@ def test_bad_topic_is_refused_alone(topic: NewTopic, error: ErrorCode, message: 
     assert sorted(cluster.image.topics) == ["col.x", "good", "taken"]
 
 
-def test_name_given_twice_is_refused_once() -> None:
-    """Neither of the two is created; the refusal stands behind the other results."""
+def test_duplicate_topic_name_gets_one_error_and_is_not_created() -> None:
     cluster = Cluster(1)
     results = cluster.create(NewTopic("dup", 1), NewTopic("dup", 2), NewTopic("ok"))
     assert [(result.name, result.error) for result in results] == [
@@ -162,8 +157,7 @@ def test_name_given_twice_is_refused_once() -> None:
     assert sorted(cluster.image.topics) == ["ok"]
 
 
-def test_assigned_replicas_are_taken_as_they_are() -> None:
-    """Fenced brokers may be named, but start outside the ISR and do not lead."""
+def test_manual_assignment_is_kept_even_with_fenced_brokers() -> None:
     cluster = Cluster(3)
     cluster.fence(2)
     cluster.create_assigned("t", (2, 3), (1, 2))
@@ -218,8 +212,9 @@ def test_bad_assignment_is_refused(
 @pytest.mark.parametrize(
     ("counts", "what"), [((1, -1), "numPartitions"), ((-1, 1), "replication factor")]
 )
-def test_assignment_and_counts_exclude_each_other(counts: tuple[int, int], what: str) -> None:
-    """A request with a manual assignment must leave both counts at -1."""
+def test_manual_assignment_excludes_partition_count_and_replication_factor(
+    counts: tuple[int, int], what: str
+) -> None:
     [result] = Cluster(1).create(NewTopic("t", *counts, assignments=((0, (1,)),)))
     assert result.error is ErrorCode.INVALID_REQUEST
     assert result.message == (
@@ -227,8 +222,7 @@ def test_assignment_and_counts_exclude_each_other(counts: tuple[int, int], what:
     )
 
 
-def test_topic_grows_with_the_replication_factor_it_has() -> None:
-    """New partitions follow the old ones, which stay as they are."""
+def test_added_partitions_use_the_topics_replication_factor() -> None:
     cluster = Cluster(3)
     cluster.create(NewTopic("t", 1, 2))
     old = cluster.partition("t")
@@ -238,8 +232,7 @@ def test_topic_grows_with_the_replication_factor_it_has() -> None:
     assert [len(partition.replicas) for partition in partitions] == [2, 2, 2]
 
 
-def test_new_partitions_can_be_assigned() -> None:
-    """One list of brokers per new partition."""
+def test_added_partitions_accept_a_manual_assignment() -> None:
     cluster = Cluster(3)
     cluster.create_assigned("t", (1, 2))
     _grow(cluster, NewPartitions("t", 3, ((2, 3), (3, 1))))
@@ -276,10 +269,9 @@ def test_new_partitions_can_be_assigned() -> None:
         ),
     ],
 )
-def test_bad_growth_is_refused(
+def test_invalid_create_partitions_request_is_rejected(
     wanted: NewPartitions, error: ErrorCode, message: str | None
 ) -> None:
-    """The code and the words are Kafka's, and the topic stays as it is."""
     cluster = Cluster(2)
     cluster.create(NewTopic("t", 2, 1))
     [result] = _grow(cluster, wanted)
@@ -287,8 +279,7 @@ def test_bad_growth_is_refused(
     assert len(cluster.image.topics["t"].partitions) == 2
 
 
-def test_growth_given_twice_or_only_validated_does_not_happen() -> None:
-    """A name given twice is refused; validate_only writes nothing."""
+def test_duplicate_or_validate_only_request_adds_no_partitions() -> None:
     cluster = Cluster(1)
     cluster.create(NewTopic("t", 1, 1))
     [twice] = _grow(cluster, NewPartitions("t", 2), NewPartitions("t", 3))

@@ -37,15 +37,13 @@ def _log() -> PartitionLog:
         (5, 5, []),
     ],
 )
-def test_payloads_come_with_their_offsets(
+def test_committed_payloads_have_offsets_and_skip_control_batches(
     start: int, end: int, payloads: list[tuple[int, bytes]]
 ) -> None:
-    """Control batches take offsets and have no payload."""
     assert list(committed_payloads(_log(), start, end)) == payloads
 
 
-def test_batches_tell_their_epoch_and_where_they_end() -> None:
-    """With control batches, so that what is applied reaches the end."""
+def test_committed_batches_include_control_batches_with_offsets_and_epochs() -> None:
     seen = [
         (batch.base_offset, batch.next_offset, batch.epoch, batch.timestamp_ms, batch.payloads)
         for batch in committed_batches(_log(), 0, 5)

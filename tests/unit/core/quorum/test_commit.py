@@ -22,8 +22,9 @@ def test_majority_is_more_than_half(voters: int, count: int) -> None:
         ({1: 9, 4: 9, 5: 9}, 0),  # 4 and 5 are no voters
     ],
 )
-def test_majority_holds_up_to_the_middle_of_the_voters(ends: dict[int, int], end: int) -> None:
-    """Sorted by how much they hold, the middle voter decides."""
+def test_majority_end_offset_is_the_median_of_the_voters(
+    ends: dict[int, int], end: int
+) -> None:
     assert majority_end_offset(ends, (1, 2, 3)) == end
 
 
@@ -34,7 +35,7 @@ def _tracker(*ends: tuple[int, int], epoch_start_offset: int = 0) -> CommitTrack
     return tracker
 
 
-def test_nothing_is_committed_before_a_record_of_the_own_epoch() -> None:
+def test_leader_commits_nothing_before_a_record_of_its_own_epoch() -> None:
     """Older records on a majority may still be overwritten (Raft, figure 8; KAFKA-12619)."""
     tracker = _tracker((1, 11), (2, 10), epoch_start_offset=10)
     assert tracker.high_watermark(4) == 4
@@ -42,14 +43,12 @@ def test_nothing_is_committed_before_a_record_of_the_own_epoch() -> None:
     assert tracker.high_watermark(4) == 11
 
 
-def test_observers_do_not_count() -> None:
-    """However many of them hold a record, it is not committed by that."""
+def test_observers_do_not_advance_the_high_watermark() -> None:
     tracker = _tracker((1, 9), (7, 9), (8, 9), (9, 9))
     assert tracker.high_watermark(0) == 0
 
 
-def test_leader_that_is_no_voter_does_not_count() -> None:
-    """A majority is one of the voters, whoever leads."""
+def test_non_voter_leader_does_not_count_toward_the_majority() -> None:
     tracker = CommitTracker((2, 3, 4), 0)
     tracker.note(1, 9)
     tracker.note(2, 9)
@@ -57,7 +56,6 @@ def test_leader_that_is_no_voter_does_not_count() -> None:
 
 
 def test_high_watermark_never_goes_back() -> None:
-    """A voter that comes back with less takes nothing back."""
     tracker = _tracker((1, 9), (2, 8))
     assert tracker.high_watermark(0) == 8
     tracker.note(2, 3)

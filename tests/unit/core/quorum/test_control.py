@@ -22,7 +22,7 @@ from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from tests.support.builders import batch_of
 
 
-def test_leader_change_is_kafkas_control_record() -> None:
+def test_leader_change_record_encoding_matches_kafka() -> None:
     """Type 2; version 0, leader, voters, granting voters, each with an empty tag section."""
     batch = control_batch([leader_change_record(7, (7, 258), (7,), 5)])
     assert batch.is_control
@@ -33,7 +33,7 @@ def test_leader_change_is_kafkas_control_record() -> None:
     )
 
 
-def test_voters_are_kafkas_control_record() -> None:
+def test_voters_record_encoding_matches_kafka() -> None:
     """Type 6; id, directory, endpoints and kraft versions of each voter, with tag sections."""
     voter = Voter(1, uuid.UUID(int=2), (Endpoint("C", "h", 9),))
     record = voters_record(VoterSet([voter]), 5)
@@ -52,8 +52,9 @@ def test_voters_are_kafkas_control_record() -> None:
         (snapshot_mark(ControlType.SNAPSHOT_FOOTER, 7), "00000004", "0000 00"),
     ],
 )
-def test_marks_are_kafkas_control_records(record: DecodedRecord, key: str, value: str) -> None:
-    """Versions and, of a header, the time of the last record."""
+def test_kraft_version_and_snapshot_control_records_match_kafka(
+    record: DecodedRecord, key: str, value: str
+) -> None:
     assert (record.key, record.value) == (bytes.fromhex(key), bytes.fromhex(value))
 
 
@@ -70,15 +71,13 @@ def test_voters_are_read_back_with_the_offset_of_their_record() -> None:
     assert control_types(batch) == [5, 6]
 
 
-def test_other_batches_name_no_voters() -> None:
-    """Neither those of metadata nor a leader's first."""
+def test_batch_without_a_voters_record_yields_no_voter_set() -> None:
     for batch in (batch_of(), control_batch([leader_change_record(1, (1,), (1,), 5)])):
         assert list(voter_sets(batch)) == []
     assert control_types(batch_of()) == []
 
 
-def test_voters_that_end_early_are_refused() -> None:
-    """Nobody may vote by half a record."""
+def test_truncated_voters_record_is_rejected() -> None:
     whole = voters_record(VoterSet([Voter(1, uuid.UUID(int=2))]), 5)
     assert whole.value is not None
     batch = control_batch([whole._replace(value=whole.value[:-6])])

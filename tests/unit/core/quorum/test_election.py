@@ -1,4 +1,4 @@
-"""Several voters: who leads, who may, and what survives whatever happens to them."""
+"""KRaft elections among several voters, and their safety under faults."""
 
 from __future__ import annotations
 
@@ -53,8 +53,7 @@ def test_vote_goes_only_to_a_log_that_is_not_behind(
 
 
 @pytest.mark.parametrize(("voted_id", "granted"), [(-1, True), (1, True), (2, False)])
-def test_one_vote_in_an_epoch(voted_id: int, granted: bool) -> None:
-    """The same candidate may ask again, nobody else."""
+def test_voter_grants_only_one_candidate_per_epoch(voted_id: int, granted: bool) -> None:
     found = may_grant(
         _asks(),
         role=Role.UNATTACHED,
@@ -67,7 +66,6 @@ def test_one_vote_in_an_epoch(voted_id: int, granted: bool) -> None:
 
 @pytest.mark.parametrize("role", list(Role))
 def test_no_vote_in_an_epoch_whose_leader_is_known(role: Role) -> None:
-    """It has been elected; who voted otherwise would change nothing but confuse."""
     assert not may_grant(
         _asks(),
         role=role,
@@ -89,7 +87,7 @@ def test_no_vote_in_an_epoch_whose_leader_is_known(role: Role) -> None:
         (Role.FOLLOWER, True, False),
     ],
 )
-def test_pre_vote_is_refused_while_a_leader_is_heard(
+def test_pre_vote_is_rejected_while_the_leader_is_reachable(
     role: Role, heard: bool, granted: bool
 ) -> None:
     """KIP-996 and KAFKA-17641: a follower that has fetched from the leader refuses."""
@@ -107,15 +105,13 @@ def test_pre_vote_is_refused_while_a_leader_is_heard(
 
 
 def test_first_voter_of_a_new_quorum_leads_without_waiting() -> None:
-    """Nobody led before, so nobody has to be missed first."""
     net = QuorumNet()
     net.settle()
     assert (_led(net), net.now_ms) == (1, 0)
     assert {machine.role for machine in net.machines.values()} == {Role.LEADER, Role.FOLLOWER}
 
 
-def test_record_is_committed_when_a_majority_has_fetched_behind_it() -> None:
-    """The leader and one more of three."""
+def test_record_is_committed_when_a_majority_has_fetched_past_it() -> None:
     net = _settled()
     before = net.machines[1].high_watermark
     net.append(1)
@@ -129,7 +125,6 @@ def test_record_is_committed_when_a_majority_has_fetched_behind_it() -> None:
 
 
 def test_lost_leader_is_replaced_in_a_later_epoch() -> None:
-    """Within the fetch timeout and an election timeout; what was committed is there."""
     net = _settled()
     net.append(1)
     net.run(50)
@@ -183,7 +178,7 @@ def test_running_voters_wait_for_the_fetch_timeout_of_a_dead_leader() -> None:
     assert {machine.role for machine in net.machines.values()} == {Role.FOLLOWER}
 
 
-def test_restarted_voter_ends_no_epoch_whose_leader_it_cannot_reach() -> None:
+def test_restarted_voter_that_cannot_reach_the_leader_does_not_depose_it() -> None:
     """The other voters reach that leader, and grant no pre-vote."""
     net = _settled()
     leader = _led(net)
@@ -207,8 +202,8 @@ def test_leader_without_a_majority_resigns() -> None:
     assert net.machines[1].role is not Role.LEADER
 
 
-def test_isolated_follower_ends_nobodys_epoch() -> None:
-    """Its pre-votes are refused when it is back: its epoch never rose (KIP-996)."""
+def test_isolated_follower_does_not_bump_the_epoch() -> None:
+    """The other voters reject its pre-votes (KIP-996)."""
     net = _settled()
     epoch = net.machines[1].epoch
     net.isolate(3)
@@ -238,8 +233,7 @@ def test_resigning_leader_is_followed_by_the_voter_with_the_longest_log() -> Non
     assert net.now_ms - before_ms < TIMING.election_timeout_ms
 
 
-def test_uncommitted_tail_of_a_deposed_leader_gives_way() -> None:
-    """Records that no majority had are truncated, so all logs are equal again."""
+def test_uncommitted_tail_of_a_deposed_leader_is_truncated() -> None:
     net = _settled()
     net.isolate(1)
     net.append(1, b"only here")
@@ -252,8 +246,8 @@ def test_uncommitted_tail_of_a_deposed_leader_gives_way() -> None:
     assert b"only here" not in logs.pop()
 
 
-def test_vote_outlasts_a_power_loss() -> None:
-    """K7: granted, forgotten and granted to another would elect two leaders."""
+def test_vote_survives_a_power_loss() -> None:
+    """A voter that forgot its vote could help elect two leaders (K7)."""
     net = QuorumNet()
     request = VoteRequest(7, 2, LogEnd(9, 9))
     assert net.machines[3].on_vote_request(request, 0).granted
@@ -269,11 +263,10 @@ def test_vote_outlasts_a_power_loss() -> None:
 
 @pytest.mark.parametrize("voters", [3, 5])
 @pytest.mark.parametrize("seed", range(3))
-def test_whatever_happens_no_committed_record_is_lost(voters: int, seed: int) -> None:
-    """Messages late, lost and out of order, crashes with and without power: K1 to K7 hold.
-
-    The net checks them at every step; in the end, with the faults over, somebody leads.
-    """
+def test_no_committed_record_is_lost_under_message_faults_and_crashes(
+    voters: int, seed: int
+) -> None:
+    """QuorumNet checks invariants K1 to K7 at every step."""
     draws = random.Random(f"{seed}:{voters}")
     net = QuorumNet(range(1, voters + 1), seed)
     for _ in range(800):
@@ -295,8 +288,8 @@ def test_whatever_happens_no_committed_record_is_lost(voters: int, seed: int) ->
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_whatever_changes_no_committed_record_is_lost(seed: int) -> None:
-    """The same with snapshots, votes given and taken, and disks replaced: K13 and K14, too."""
+def test_no_committed_record_is_lost_under_voter_changes_and_snapshots(seed: int) -> None:
+    """This also checks invariants K13 and K14."""
     draws = random.Random(f"{seed}:changes")
     net = QuorumNet((1, 2, 3), seed)
     net.join(4)

@@ -84,7 +84,6 @@ def test_vote_is_durable_before_leadership() -> None:
 
 
 def test_vote_that_cannot_be_stored_is_not_counted() -> None:
-    """Where the disk fails nobody leads."""
 
     class _FullDisk(MemoryStorage):
         def rename(self, old: str, new: str) -> None:
@@ -97,8 +96,8 @@ def test_vote_that_cannot_be_stored_is_not_counted() -> None:
     assert machine.log.log_end_offset == 0
 
 
-def test_restart_leads_in_a_later_epoch() -> None:
-    """Never twice in one, so no offset is written twice in an epoch (KAFKA-10527)."""
+def test_restarted_sole_voter_leads_in_a_later_epoch() -> None:
+    """Otherwise it could write an offset twice in one epoch (KAFKA-10527)."""
     storage = MemoryStorage()
     _leader(storage).append([b"a"], 0, 0)
     for epoch in (2, 3):
@@ -110,8 +109,7 @@ def test_restart_leads_in_a_later_epoch() -> None:
     assert machine.high_watermark == 4
 
 
-def test_lost_state_file_does_not_bring_old_epochs_back() -> None:
-    """The log still says which epochs there were."""
+def test_epoch_is_recovered_from_the_log_if_the_state_file_is_lost() -> None:
     storage = MemoryStorage()
     for _ in range(3):
         _leader(storage)
@@ -119,8 +117,7 @@ def test_lost_state_file_does_not_bring_old_epochs_back() -> None:
     assert _leader(storage).epoch == 4
 
 
-def test_appended_payloads_are_committed_and_durable() -> None:
-    """With one voter, on return."""
+def test_sole_voter_commits_appends_durably_before_returning() -> None:
     storage = MemoryStorage()
     machine = _leader(storage)
     assert machine.append([b"a", b"b"], 0, 1_000) == 2
@@ -146,8 +143,7 @@ def _batch() -> Batch:
     return payload_batch([b"x"], 0)
 
 
-def test_fetch_of_an_observer_does_not_count() -> None:
-    """Whatever it holds, only voters commit."""
+def test_observer_fetch_does_not_advance_the_high_watermark() -> None:
     machine = _leader()
     assert machine.on_fetch((9, ZERO_ID), 1, 1, now_ms=0) is None
     assert machine.take_effects() == []
@@ -166,10 +162,10 @@ def test_fetch_of_an_observer_does_not_count() -> None:
         (9, -1, (2, 3)),
     ],
 )
-def test_diverging_replica_is_told_where(
+def test_fetch_returns_the_diverging_epoch_and_end_offset(
     fetch_offset: int, last_fetched_epoch: int, diverging: tuple[int, int] | None
 ) -> None:
-    """Ours: epoch 1 at 0..1, epoch 2 at 2."""
+    """The leader has epoch 1 at offsets 0 and 1, and epoch 2 at offset 2."""
     storage = MemoryStorage()
     _leader(storage).append([b"a"], 0, 0)
     machine = _leader(storage)
@@ -178,8 +174,7 @@ def test_diverging_replica_is_told_where(
     )
 
 
-def test_only_the_leader_appends_and_serves() -> None:
-    """Others refuse with the codes that send a client elsewhere."""
+def test_non_leader_rejects_appends_and_fetches() -> None:
     observer = _machine(node_id=2)
     observer.start(0)
     with pytest.raises(KafkaError) as refused:
@@ -190,8 +185,7 @@ def test_only_the_leader_appends_and_serves() -> None:
     assert refused.value.code is ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_observer_follows_the_leader_it_is_told() -> None:
-    """Batches and high watermark are the leader's, as far as it has them."""
+def test_observer_replicates_batches_and_high_watermark() -> None:
     leader, observer = _leader(), _machine(node_id=2)
     leader.append([b"a"], 0, 0)
     observer.start(0)
@@ -207,7 +201,6 @@ def test_observer_follows_the_leader_it_is_told() -> None:
 
 
 def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
-    """Epochs only rise, durably."""
     storage = MemoryStorage()
     observer = _machine(storage, node_id=2)
     observer.start(0)
@@ -219,8 +212,7 @@ def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
     assert QuorumStateStore(storage, DIRECTORY).read() == ElectionState(6)
 
 
-def test_two_leaders_of_one_epoch_are_a_bug() -> None:
-    """Election safety: at most one leader in each epoch."""
+def test_two_leaders_in_one_epoch_raise_broker_bug() -> None:
     observer = _machine(node_id=2)
     observer.start(0)
     observer.on_leader(1, 5, 0)
@@ -228,8 +220,7 @@ def test_two_leaders_of_one_epoch_are_a_bug() -> None:
         observer.on_leader(3, 5, 0)
 
 
-def test_leader_of_a_later_epoch_ends_ours() -> None:
-    """From then on this node appends nothing."""
+def test_leader_steps_down_for_a_leader_of_a_later_epoch() -> None:
     machine = _leader()
     assert machine.on_leader(3, 2, 0) == [LeaderFound(2, 3)]
     assert machine.role is Role.FOLLOWER
@@ -238,8 +229,7 @@ def test_leader_of_a_later_epoch_ends_ours() -> None:
     machine.check_invariants()
 
 
-def test_answer_of_an_older_epoch_is_dropped() -> None:
-    """It was asked before the leader changed."""
+def test_fetch_response_of_an_older_epoch_is_ignored() -> None:
     leader, observer = _leader(), _machine(node_id=2)
     observer.start(0)
     observer.on_leader(1, 2, 0)
@@ -257,8 +247,7 @@ def _observer_with(log: PartitionLog, epoch: int) -> QuorumMachine:
     return observer
 
 
-def test_uncommitted_tail_gives_way_to_the_leaders() -> None:
-    """An answer that says where the logs part cuts ours there."""
+def test_diverging_fetch_response_truncates_the_uncommitted_tail() -> None:
     log = open_log()
     for epoch in (1, 1, 2):
         log.append_as_leader(_batch(), epoch, now_timestamp_ms=0)
@@ -270,7 +259,7 @@ def test_uncommitted_tail_gives_way_to_the_leaders() -> None:
 
 
 def test_committed_batches_are_never_truncated() -> None:
-    """A leader that lacks them cannot be one (KAFKA-12460)."""
+    """A legitimate leader has all committed batches (KAFKA-12460)."""
     log = open_log()
     for epoch in (1, 1, 2):
         log.append_as_leader(_batch(), epoch, now_timestamp_ms=0)
@@ -283,7 +272,6 @@ def test_committed_batches_are_never_truncated() -> None:
 
 
 def test_silent_leader_is_dropped_at_the_fetch_timeout() -> None:
-    """Each answer puts the deadline off."""
     observer = _machine(node_id=2, fetch_timeout_ms=100)
     observer.start(0)
     assert observer.next_deadline_ms is None

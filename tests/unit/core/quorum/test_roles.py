@@ -17,7 +17,7 @@ def _ways_to(wanted: Role) -> list[tuple[Role, Cause]]:
     ]
 
 
-def test_leader_never_stands_again_in_its_epoch() -> None:
+def test_leader_cannot_become_a_candidate_in_its_own_epoch() -> None:
     """It resigns, or a later epoch ends its leadership (KAFKA-10527)."""
     assert set(TRANSITIONS[Role.LEADER].values()) == {
         Role.RESIGNED,
@@ -29,19 +29,17 @@ def test_leader_never_stands_again_in_its_epoch() -> None:
             next_role(role, Cause.ELECTION_DUE)
 
 
-def test_only_candidates_become_leader_and_only_the_prospective_candidates() -> None:
-    """KIP-996: a node asks whether it would win before it ends anybody's epoch."""
+def test_leadership_is_reached_only_via_prospective_and_candidate() -> None:
+    """A node must win a pre-vote before it bumps the epoch (KIP-996)."""
     assert _ways_to(Role.LEADER) == [(Role.CANDIDATE, Cause.MAJORITY_GRANTED)]
     assert _ways_to(Role.CANDIDATE) == [(Role.PROSPECTIVE, Cause.MAJORITY_GRANTED)]
 
 
 def test_later_epoch_unattaches_every_role() -> None:
-    """A node in any role becomes unattached when it sees a later epoch."""
     for row in TRANSITIONS.values():
         assert row[Cause.LATER_EPOCH_SEEN] is Role.UNATTACHED
 
 
-def test_every_role_may_find_a_leader() -> None:
-    """Whatever it was, it follows."""
+def test_every_role_becomes_follower_when_it_finds_a_leader() -> None:
     for row in TRANSITIONS.values():
         assert row[Cause.LEADER_FOUND] is Role.FOLLOWER

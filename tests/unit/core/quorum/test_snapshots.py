@@ -1,4 +1,4 @@
-"""Snapshots of the metadata log: whole or not there, and in the place of what they stand for."""
+"""Writing, fetching and recovering snapshots of the metadata log."""
 
 from __future__ import annotations
 
@@ -53,10 +53,9 @@ def test_snapshot_is_read_back_in_pieces_and_whole() -> None:
         (SnapshotId(12, 3), 1_000_000, ErrorCode.POSITION_OUT_OF_RANGE),
     ],
 )
-def test_piece_that_is_not_there_is_refused(
+def test_read_of_a_missing_snapshot_or_position_is_rejected(
     snapshot: SnapshotId, position: int, code: ErrorCode
 ) -> None:
-    """A read of a missing snapshot or position fails, so that the fetcher starts again."""
     store = SnapshotStore(MemoryStorage(), DIRECTORY)
     store.write(SnapshotId(12, 3), data_of(SnapshotId(12, 3)))
     with pytest.raises(KafkaError) as refused:
@@ -64,8 +63,7 @@ def test_piece_that_is_not_there_is_refused(
     assert refused.value.code is code
 
 
-def test_half_a_snapshot_is_none() -> None:
-    """Neither one that was cut off on the way, nor one whose bytes have changed."""
+def test_truncated_or_corrupt_snapshot_is_rejected() -> None:
     snapshot = SnapshotId(12, 3)
     data = data_of(snapshot)
     store = SnapshotStore(MemoryStorage(), DIRECTORY)
@@ -83,8 +81,7 @@ def _split(data: bytes) -> list:  # type: ignore[type-arg]
     return split_batches(memoryview(data))
 
 
-def test_what_was_written_in_part_is_gone_after_a_restart() -> None:
-    """A power loss in the middle leaves the snapshots there were."""
+def test_partial_snapshot_file_is_deleted_at_startup() -> None:
     storage = MemoryStorage()
     SnapshotStore(storage, DIRECTORY).write(SnapshotId(5, 1), data_of(SnapshotId(5, 1)))
     part = f"{DIRECTORY}/00000000000000000012-0000000003.checkpoint.part"
@@ -110,7 +107,7 @@ def leader(storage: MemoryStorage | None = None) -> QuorumMachine:
 
 
 def snapshotted(*ends: int, storage: MemoryStorage | None = None) -> QuorumMachine:
-    """Return it with snapshots at these ends, and only what the last but one needs."""
+    """Return a leader that took snapshots at these offsets and then applied retention."""
     machine = leader(storage)
     for end in ends:
         snapshot = SnapshotId(end, 1)
@@ -120,7 +117,7 @@ def snapshotted(*ends: int, storage: MemoryStorage | None = None) -> QuorumMachi
 
 
 def test_log_begins_where_its_oldest_snapshot_ends() -> None:
-    """K14: whoever needs what is gone finds what it came to."""
+    """Invariant K14."""
     machine = snapshotted(2, 3)
     assert (machine.log.log_start_offset, machine.snapshots.ids) == (3, (SnapshotId(3, 1),))
     machine.check_invariants()
@@ -130,10 +127,9 @@ def test_log_begins_where_its_oldest_snapshot_ends() -> None:
     ("max_bytes", "max_age_ms", "start"),
     [(-1, -1, 0), (1 << 20, -1, 0), (-1, 1_000, 0), (-1, 10, 3), (100, -1, 3)],
 )
-def test_snapshots_are_kept_as_long_as_the_config_says(
+def test_metadata_retention_applies_size_and_age_limits(
     max_bytes: int, max_age_ms: int, start: int
 ) -> None:
-    """metadata.max.retention.bytes and metadata.max.retention.ms, -1 for ever."""
     machine = leader()
     for end in (2, 3):
         machine.snapshots.write(SnapshotId(end, 1), data_of(SnapshotId(end, 1)))
@@ -153,17 +149,15 @@ def test_snapshots_are_kept_as_long_as_the_config_says(
         (5, 1, (1, 4)),
     ],
 )
-def test_who_is_behind_the_log_is_sent_to_the_snapshot(
+def test_fetch_below_the_log_start_is_redirected_to_the_snapshot(
     fetch_offset: int, last_fetched_epoch: int, told: object
 ) -> None:
-    """ReplicatedLog.validateOffsetAndEpoch: the records in between are gone."""
     machine = snapshotted(2, 3)
     found = divergence(machine.log, machine.snapshots, fetch_offset, last_fetched_epoch)
     assert found == told
 
 
-def test_follower_takes_a_snapshot_over() -> None:
-    """Its log begins at the end of it, and all below counts as committed and applied."""
+def test_follower_installs_a_snapshot_and_restarts_its_log_at_the_end_offset() -> None:
     follower = quorum_machine(2, (1,))
     follower.start(0)
     follower.on_leader(1, 1, 0)
@@ -175,8 +169,8 @@ def test_follower_takes_a_snapshot_over() -> None:
     follower.check_invariants()
 
 
-def test_crash_between_snapshot_and_log_is_mended_at_the_start() -> None:
-    """The snapshot is durable first: a log that is behind it begins anew at its end."""
+def test_startup_resets_a_log_that_is_behind_its_snapshot() -> None:
+    """The node can crash after it stores a snapshot and before it resets the log."""
     storage = MemoryStorage()
     leader(storage)
     snapshot = SnapshotId(9, 2)
@@ -187,8 +181,8 @@ def test_crash_between_snapshot_and_log_is_mended_at_the_start() -> None:
     assert (machine.epoch, machine.high_watermark) == (2, 9)
 
 
-def test_crash_between_log_and_old_snapshot_is_mended_at_the_start() -> None:
-    """The log's beginning moves first: a snapshot that ends before it stands for nothing."""
+def test_startup_deletes_snapshots_below_the_log_start() -> None:
+    """The node can crash after it advances the log start and before it deletes them."""
     storage = MemoryStorage()
     machine = snapshotted(2, 3, storage=storage)
     machine.snapshots.write(SnapshotId(1, 1), data_of(SnapshotId(1, 1)))
@@ -197,7 +191,7 @@ def test_crash_between_log_and_old_snapshot_is_mended_at_the_start() -> None:
     assert again.snapshots.ids == (SnapshotId(3, 1),)
 
 
-def test_fetch_of_a_snapshot_shows_that_the_follower_lives() -> None:
+def test_fetch_snapshot_updates_the_replicas_last_fetch_time() -> None:
     """Snapshot fetches count as fetches, so check-quorum does not make the leader resign."""
     machine = leader()
     machine.on_snapshot_fetch((2, ZERO_ID), 7, 70)

@@ -9,13 +9,11 @@ from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
 
 
 def test_new_disk_is_in_epoch_0_without_a_vote() -> None:
-    """Nothing written is the state before all elections."""
     store = QuorumStateStore(MemoryStorage(), "m-0")
     assert store.read() == ElectionState(epoch=0, voted_id=-1, leader_id=-1)
 
 
 def test_state_is_durable_when_write_returns() -> None:
-    """A power loss right after leaves it; another store reads it."""
     storage = MemoryStorage()
     state = ElectionState(epoch=4, voted_id=2, leader_id=3)
     QuorumStateStore(storage, "m-0").write(state)
@@ -23,8 +21,7 @@ def test_state_is_durable_when_write_returns() -> None:
     assert QuorumStateStore(storage, "m-0").read() == state
 
 
-def test_file_has_kafkas_name_and_fields() -> None:
-    """The quorum state file has the same name and JSON fields as Kafka's."""
+def test_quorum_state_file_matches_kafkas_name_and_fields() -> None:
     storage = MemoryStorage()
     QuorumStateStore(storage, "m-0").write(ElectionState(4, 2, 3))
     data = b"".join(storage.read("m-0/quorum-state", 0, 1_000))

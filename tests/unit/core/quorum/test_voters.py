@@ -29,15 +29,14 @@ def voters(*ids: int) -> VoterSet:
         (Voter(2, DISK), DISK, False),
     ],
 )
-def test_voter_is_a_node_with_one_disk(
+def test_voter_is_identified_by_node_id_and_directory_id(
     voter: Voter, directory_id: uuid.UUID, holds: bool
 ) -> None:
-    """The id alone does not make a voter."""
     assert VoterSet([voter]).holds(1, directory_id) is holds
 
 
-def test_latest_record_counts_until_it_is_cut_away() -> None:
-    """Committed or not: so the leader and a voter that lags never count by different rules."""
+def test_latest_voter_set_applies_until_its_record_is_truncated() -> None:
+    """A voter set takes effect when it is appended, before it is committed."""
     history = VoterHistory(voters(1, 2, 3))
     history.add(5, voters(1, 2))
     history.add(9, voters(1, 2, 4))
@@ -50,16 +49,14 @@ def test_latest_record_counts_until_it_is_cut_away() -> None:
     assert (history.latest, history.latest_offset) == (voters(1, 2, 3), -1)
 
 
-def test_records_of_voters_come_in_the_order_of_the_log() -> None:
-    """One before the latest would have been overwritten."""
+def test_voter_set_with_a_non_increasing_offset_raises_broker_bug() -> None:
     history = VoterHistory(voters(1))
     history.add(5, voters(1, 2))
     with pytest.raises(BrokerBug):
         history.add(5, voters(1, 2, 3))
 
 
-def test_what_no_offset_has_any_more_is_forgotten() -> None:
-    """Old voter sets are dropped, except the one that applies at the log start offset."""
+def test_voter_history_trimming_keeps_the_set_at_the_log_start() -> None:
     history = VoterHistory(voters(1))
     for offset, ids in ((3, (1, 2)), (6, (1, 2, 3)), (9, (1, 2, 3, 4))):
         history.add(offset, voters(*ids))
@@ -83,10 +80,10 @@ def test_what_no_offset_has_any_more_is_forgotten() -> None:
         (static_voters((1, 2)), voters(1), 20, ErrorCode.UNSUPPORTED_VERSION),
     ],
 )
-def test_one_change_at_a_time(
+def test_only_one_voter_may_change_at_a_time(
     now: VoterSet, others: VoterSet, high_watermark: int, code: ErrorCode | None
 ) -> None:
-    """The leader's epoch began at 10, the voters of today have their record at 12."""
+    """The leader's epoch starts at offset 10, and the current voters record is at offset 12."""
     history = VoterHistory(voters(1, 2))
     history.add(12, now)
     if code is None:

@@ -20,7 +20,7 @@ EVERY = {
 
 
 @pytest.mark.parametrize("first", range(len(EVERY)))
-def test_most_specific_limit_counts(first: int) -> None:
+def test_most_specific_client_quota_applies(first: int) -> None:
     """The order is that of Kafka's documentation."""
     limits = QuotaLimits(dict(list(EVERY.items())[first:]))
     found = limits.find("ann", "web")
@@ -37,11 +37,9 @@ def test_client_ids_of_a_user_share_the_limit_of_the_user() -> None:
     assert of_default.find("bob", "a") == (("", "a"), 1.0)
 
 
-def test_client_without_an_id_has_no_default() -> None:
-    """As in Kafka: the default of client ids is for those that have one."""
+def test_default_client_id_quota_does_not_apply_to_an_empty_client_id() -> None:
     assert QuotaLimits({QuotaEntity(None, ""): 1.0}).find("ann", "") is None
 
 
-def test_other_clients_have_no_limit() -> None:
-    """A quota for one user leaves the others alone."""
+def test_user_quota_does_not_apply_to_other_users() -> None:
     assert QuotaLimits({QuotaEntity("ann"): 1.0}).find("bob", "a") is None

@@ -1,4 +1,4 @@
-"""When a broker admits connections, in given milliseconds."""
+"""Limits on the number and creation rate of connections."""
 
 from __future__ import annotations
 
@@ -37,8 +37,7 @@ class Quotas(ConnectionQuotas):
         return self.admissions(now_ms)[0]
 
 
-def test_connection_waits_for_the_end_of_another() -> None:
-    """max.connections leaves it open."""
+def test_connection_over_max_connections_waits_for_a_free_slot() -> None:
     quotas = Quotas(count_max=2)
     assert [each.number for each in quotas.connect(3)] == [0, 1]
     assert quotas.admissions(5) == ([], 1_005)
@@ -46,15 +45,14 @@ def test_connection_waits_for_the_end_of_another() -> None:
     assert quotas.admissions(6) == ([ConnectionVerdict(2, admitted=True)], None)
 
 
-def test_address_with_too_many_connections_loses_the_new_one() -> None:
-    """max.connections.per.ip, unless the address has a limit of its own."""
+def test_connection_over_the_per_ip_limit_is_rejected() -> None:
     quotas = Quotas(address_count_max=1, address_counts={"10.0.0.2": 2})
     assert [each.admitted for each in quotas.connect(2)] == [True, False]
     others = quotas.connect(3, address="10.0.0.2", first=2)
     assert [each.admitted for each in others] == [True, True, False]
 
 
-def test_connections_above_the_rate_wait_for_their_turn() -> None:
+def test_connections_over_the_creation_rate_are_delayed() -> None:
     """max.connection.creation.rate allows ten seconds at once, and then delays each connection."""
     quotas = Quotas(rate_max=2)
     assert len(quotas.connect(22)) == 20
@@ -63,8 +61,7 @@ def test_connections_above_the_rate_wait_for_their_turn() -> None:
     assert [each.number for each in quotas.admissions(500)[0]] == [20]
 
 
-def test_address_above_its_rate_is_closed_after_the_throttle_time() -> None:
-    """Its attempt does not count; other addresses connect."""
+def test_connection_over_the_ip_rate_is_closed_after_the_throttle_time() -> None:
     quotas = Quotas(address_rates={"": 1.0, "10.0.0.9": 5.0})
     decided = quotas.connect(12)
     assert [each.admitted for each in decided] == [True] * 10 + [False] * 2
@@ -72,8 +69,7 @@ def test_address_above_its_rate_is_closed_after_the_throttle_time() -> None:
     assert all(each.admitted for each in quotas.connect(12, address="10.0.0.9", first=12))
 
 
-def test_connection_that_closed_while_it_waited_is_forgotten() -> None:
-    """The next one takes its place."""
+def test_closed_waiting_connection_leaves_the_queue() -> None:
     quotas = Quotas(count_max=1)
     quotas.connect(3)
     quotas.leave(1)

@@ -18,8 +18,7 @@ def make(**values: float) -> QuotaManager:
     return manager
 
 
-def test_quota_limits_only_what_it_names() -> None:
-    """A limit for producing leaves fetching alone."""
+def test_produce_quota_throttles_neither_fetches_nor_other_users() -> None:
     manager = make(producer_byte_rate=1_000.0)
     assert manager.produced.record("ann", "a", 12_000, 0) == 2_000
     assert manager.fetched.record("ann", "a", 12_000, 0) == 0
@@ -27,8 +26,7 @@ def test_quota_limits_only_what_it_names() -> None:
     assert not manager.limits("bob", "a")
 
 
-def test_changed_limit_applies_to_what_was_used_before() -> None:
-    """It takes effect with the next request."""
+def test_changed_quota_applies_to_usage_already_recorded() -> None:
     manager = make(producer_byte_rate=1_000.0)
     assert manager.produced.record("ann", "a", 10_000, 0) == 0
     manager.apply({ANN: {"producer_byte_rate": 500.0}})
@@ -37,8 +35,7 @@ def test_changed_limit_applies_to_what_was_used_before() -> None:
     assert manager.produced.record("ann", "a", 10_000, 0) == 0
 
 
-def test_rates_are_those_of_clients_with_a_limit() -> None:
-    """With Kafka's names of the metrics."""
+def test_rates_are_reported_only_for_clients_with_a_quota() -> None:
     manager = make(producer_byte_rate=1_000.0)
     manager.produced.record("ann", "a", 5_000, 0)
     manager.produced.record("bob", "a", 5_000, 0)
@@ -50,7 +47,7 @@ def test_request_time_throttles_for_one_sample_at_most() -> None:
     assert make(request_percentage=1.0).busy.record("ann", "a", 500, 0) == 1_000
 
 
-def test_strict_changes_are_refused_while_the_bucket_is_in_debt() -> None:
+def test_strict_mutation_quota_rejects_requests_while_tokens_are_negative() -> None:
     """Requests of older versions are carried out, and throttled."""
     changed = make(controller_mutation_rate=1.0).changed
     assert changed.take("ann", "a", 13, 0, strict=True) == (True, 0)
@@ -59,8 +56,8 @@ def test_strict_changes_are_refused_while_the_bucket_is_in_debt() -> None:
     assert changed.take("bob", "a", 1, 0, strict=True) == (True, 0)
 
 
-def test_idle_clients_are_forgotten() -> None:
-    """A client can use any number of ids without taking memory for good."""
+def test_idle_client_meters_are_evicted() -> None:
+    """Otherwise a client with many ids would use unbounded memory."""
     quota = RateQuota(QuotaWindow())
     quota.set_limits({QuotaEntity(None, ""): 1.0})
     for number in range(5 * METERS_MIN):

@@ -1,4 +1,4 @@
-"""The rates and token buckets of quotas, in given milliseconds."""
+"""The rate meters and token buckets behind quotas."""
 
 from __future__ import annotations
 
@@ -12,22 +12,20 @@ WINDOW = QuotaWindow(sample_count=11, sample_ms=1_000)
 LIMIT = 1_000.0
 
 
-def test_first_value_counts_over_ten_samples() -> None:
-    """Ten seconds of the limit are no violation, because the window is assumed to be that long."""
+def test_first_value_is_averaged_over_ten_samples() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(10_000, now_ms=5_000)
     assert rate.rate(5_000) == LIMIT
     assert rate.excess_ms(LIMIT, 5_000) == 0
 
 
-def test_excess_is_the_time_that_the_surplus_takes() -> None:
-    """3,000 bytes above ten seconds of 1,000 bytes per second are three seconds."""
+def test_throttle_time_is_the_excess_divided_by_the_quota() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(13_000, now_ms=0)
     assert rate.excess_ms(LIMIT, 0) == 3_000
 
 
-def test_value_taken_back_leaves_no_trace() -> None:
+def test_negative_value_cancels_recorded_usage() -> None:
     """A fetch that is answered without records does not count."""
     rate = QuotaRate(WINDOW)
     rate.record(50_000, now_ms=0)
@@ -36,8 +34,7 @@ def test_value_taken_back_leaves_no_trace() -> None:
 
 
 @pytest.mark.parametrize(("now_ms", "want"), [(10_999, False), (11_000, True)])
-def test_sample_counts_for_a_whole_window(now_ms: int, want: bool) -> None:
-    """After eleven seconds without values the rate begins again."""
+def test_rate_becomes_idle_after_a_full_window(now_ms: int, want: bool) -> None:
     rate = QuotaRate(WINDOW)
     rate.record(1, now_ms=0)
     assert rate.is_idle(now_ms) is want
@@ -64,8 +61,7 @@ def test_client_that_waits_stays_within_its_quota(arrivals: list[tuple[int, int]
         free_ms = now_ms + rate.excess_ms(LIMIT, now_ms)
 
 
-def test_bucket_lends_and_then_waits() -> None:
-    """One request may exceed the tokens; the debt is paid at the rate of the quota."""
+def test_token_bucket_goes_negative_and_refills_at_the_quota_rate() -> None:
     bucket = TokenBucket(WINDOW)
     bucket.take(15, limit=1.0, now_ms=0)
     assert bucket.tokens(1.0, 0) == -4
@@ -73,8 +69,7 @@ def test_bucket_lends_and_then_waits() -> None:
     assert bucket.missing_ms(1.0, 4_000) == 0
 
 
-def test_bucket_holds_one_window_of_tokens() -> None:
-    """A long pause does not save up more."""
+def test_token_bucket_is_capped_at_one_window() -> None:
     bucket = TokenBucket(WINDOW)
     bucket.take(1, limit=2.0, now_ms=0)
     assert bucket.tokens(2.0, 1_000_000) == 22

@@ -26,8 +26,7 @@ def _code_of_split(data: bytes) -> ErrorCode:
     return refused.value.code
 
 
-def test_batches_end_to_end_are_cut_without_copying_their_bytes() -> None:
-    """Each batch is a view of the buffer that held them all."""
+def test_concatenated_batches_are_split_without_copying() -> None:
     buffer = bytearray(batch_of(1, 2).view) + bytearray(batch_of(3).view)
     first, second = split_batches(memoryview(buffer))
     assert (first.record_count, second.record_count) == (2, 1)
@@ -36,20 +35,17 @@ def test_batches_end_to_end_are_cut_without_copying_their_bytes() -> None:
     assert first.size + second.size == len(buffer)
 
 
-def test_no_bytes_are_no_batches() -> None:
-    """An empty buffer splits into nothing."""
+def test_empty_buffer_splits_into_no_batches() -> None:
     assert split_batches(memoryview(b"")) == []
 
 
 @pytest.mark.parametrize("missing", [1, 10, HEADER_BYTES, HEADER_BYTES + 3])
-def test_batch_cut_off_is_corrupt(missing: int) -> None:
-    """A buffer that ends inside a batch is refused."""
+def test_truncated_batch_is_corrupt(missing: int) -> None:
     data = bytes(batch_of(1).view)
     assert _code_of_split(data[: max(1, len(data) - missing)]) is ErrorCode.CORRUPT_MESSAGE
 
 
-def test_bytes_behind_the_last_batch_are_corrupt() -> None:
-    """Bytes that are left over after the last whole batch are refused."""
+def test_trailing_bytes_after_the_last_batch_are_corrupt() -> None:
     assert _code_of_split(bytes(batch_of(1).view) + b"\0" * 5) is ErrorCode.CORRUPT_MESSAGE
 
 
@@ -91,8 +87,7 @@ def test_log_append_time_replaces_all_times_and_renews_the_crc() -> None:
     assert [record.timestamp_ms for record in decode_records(batch)] == [99, 99]
 
 
-def test_any_changed_byte_of_the_summed_part_is_noticed() -> None:
-    """The CRC covers everything from the attributes on."""
+def test_crc_detects_a_change_of_any_covered_byte() -> None:
     good = bytes(batch_of(5, 6).view)
     for position in range(21, len(good)):
         data = bytearray(good)
@@ -104,7 +99,6 @@ def test_any_changed_byte_of_the_summed_part_is_noticed() -> None:
 
 @given(st.binary(max_size=200))
 def test_arbitrary_bytes_raise_nothing_but_kafka_errors(data: bytes) -> None:
-    """Whatever comes in, framing fails with a KafkaError or not at all."""
     try:
         batches = split_batches(memoryview(data))
     except KafkaError:
@@ -114,7 +108,6 @@ def test_arbitrary_bytes_raise_nothing_but_kafka_errors(data: bytes) -> None:
 
 @given(st.data())
 def test_damaged_batches_raise_nothing_but_kafka_errors(data: st.DataObject) -> None:
-    """A batch with any bytes changed is decoded, or refused with a KafkaError."""
     buffer = bytearray(batch_of(1, 2, 3).view)
     for _ in range(data.draw(st.integers(1, 4))):
         buffer[data.draw(st.integers(0, len(buffer) - 1))] = data.draw(st.integers(0, 255))

@@ -52,8 +52,7 @@ WANT = [tuple(record) for record in RECORDS]
 
 
 @pytest.mark.parametrize("codec", CODECS)
-def test_aiokafka_reads_what_is_built(codec: Codec) -> None:
-    """aiokafka finds a valid CRC, the header fields and the records."""
+def test_aiokafka_decodes_our_batches(codec: Codec) -> None:
     theirs = AiokafkaBatch(bytes(_built(codec).view))
     assert theirs.validate_crc()
     assert theirs.is_transactional
@@ -62,15 +61,13 @@ def test_aiokafka_reads_what_is_built(codec: Codec) -> None:
 
 
 @pytest.mark.parametrize("codec", [Codec.NONE, Codec.GZIP])
-def test_kafka_python_reads_what_is_built(codec: Codec) -> None:
-    """kafka-python finds a valid CRC and the records."""
+def test_kafka_python_decodes_our_batches(codec: Codec) -> None:
     theirs = KafkaPythonBatch(bytes(_built(codec).view))
     assert theirs.validate_crc()
     assert [_seen(record) for record in theirs] == WANT
 
 
 def test_kio_reads_the_same_header() -> None:
-    """The header fields are those that kio finds."""
     batch = _built()
     theirs, size = kio_read_batch(bytes(batch.view), 0)
     assert size == batch.size
@@ -85,8 +82,9 @@ def test_kio_reads_the_same_header() -> None:
     # For the other codecs kafka-python needs further libraries.
     + [(KafkaPythonBuilder, codec) for codec in (Codec.NONE, Codec.GZIP)],
 )
-def test_batches_of_clients_are_read(builder: Any, codec: Codec) -> None:
-    """A leader accepts a batch from a client's builder and decodes the same records."""
+def test_batches_built_by_client_libraries_are_accepted_and_decoded(
+    builder: Any, codec: Codec
+) -> None:
     made = builder(2, int(codec), False, -1, -1, -1, 1 << 20)
     for offset in range(5):
         made.append(offset, 1_000 + offset, b"key", b"value" * 50, [("h", b"1")])
@@ -105,8 +103,7 @@ def test_batches_of_clients_are_read(builder: Any, codec: Codec) -> None:
     ]
 
 
-def test_equal_input_gives_the_bytes_that_aiokafka_makes() -> None:
-    """Uncompressed, both builders agree in every byte."""
+def test_uncompressed_batch_bytes_match_aiokafka() -> None:
     theirs = AiokafkaBuilder(2, 0, 0, -1, -1, -1, 1 << 20)
     for offset, record in enumerate(RECORDS):
         theirs.append(
@@ -130,8 +127,8 @@ def test_recompressing_keeps_records_and_header(source: Codec, target: Codec) ->
     assert again.is_transactional
 
 
-def test_built_batch_is_writable_and_alone() -> None:
-    """A built batch has a writable buffer of its own, so the log can stamp it."""
+def test_built_batch_has_its_own_writable_buffer() -> None:
+    """The log writes the offset and epoch into it."""
     batch = _built()
     assert not batch.view.readonly
     assert split_batches(batch.view)[0].size == batch.size

@@ -18,19 +18,17 @@ CODECS = list(Codec)
 
 @pytest.mark.parametrize("codec", CODECS)
 @given(data=st.binary(max_size=2_000))
-def test_what_is_compressed_comes_back(codec: Codec, data: bytes) -> None:
-    """Decompression undoes compression, for any bytes."""
+def test_compression_round_trips(codec: Codec, data: bytes) -> None:
     assert bytes(decompress(codec, compress(codec, data))) == data
 
 
 @pytest.mark.parametrize("codec", CODECS)
-def test_large_data_comes_back(codec: Codec) -> None:
-    """Data of many blocks survives as well."""
+def test_multi_block_data_round_trips(codec: Codec) -> None:
     data = bytes(range(256)) * 1_000
     assert bytes(decompress(codec, compress(codec, data))) == data
 
 
-def test_raw_snappy_is_read_too() -> None:
+def test_unframed_snappy_is_decompressed() -> None:
     """Some clients leave the xerial frame out."""
     assert (
         bytes(decompress(Codec.SNAPPY, cramjam.snappy.compress_raw(b"abc" * 50))) == b"abc" * 50
@@ -51,15 +49,15 @@ def test_lz4_blocks_are_independent() -> None:
     assert flags & 0x20
 
 
-def test_gzip_is_standard() -> None:
-    """Anybody's gzip can read it."""
+def test_gzip_output_is_readable_by_the_standard_library() -> None:
     assert gzip.decompress(compress(Codec.GZIP, b"abc")) == b"abc"
 
 
 @pytest.mark.parametrize("codec", CODECS[1:])
 @given(data=st.binary(min_size=1, max_size=100))
-def test_bytes_of_no_codec_are_corrupt(codec: Codec, data: bytes) -> None:
-    """Whatever does not decompress is CORRUPT_MESSAGE and nothing else."""
+def test_decompressing_arbitrary_bytes_raises_only_corrupt_message(
+    codec: Codec, data: bytes
+) -> None:
     code = None
     try:
         decompress(codec, data)
@@ -77,8 +75,7 @@ def test_xerial_block_of_impossible_length_is_corrupt(length: int) -> None:
 
 
 @pytest.mark.parametrize("codec", CODECS[1:])
-def test_result_has_a_limit(codec: Codec) -> None:
-    """A few bytes can stand for many; up to the limit, all of them come."""
+def test_decompression_enforces_the_size_limit(codec: Codec) -> None:
     data = compress(codec, bytes(100_000))
     assert len(decompress(codec, data, 100_000)) == 100_000
     with pytest.raises(KafkaError, match=r"CORRUPT_MESSAGE.*at most 99999 bytes"):
@@ -86,7 +83,7 @@ def test_result_has_a_limit(codec: Codec) -> None:
 
 
 @pytest.mark.slow
-def test_records_of_a_batch_have_a_limit_by_default() -> None:
+def test_decompressed_size_is_limited_by_default() -> None:
     """250 KB of gzip must not take 250 MB."""
     data = compress(Codec.GZIP, bytes(BYTES_MAX + 1))
     assert len(data) < BYTES_MAX // RATIO_MAX

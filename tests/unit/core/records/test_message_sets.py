@@ -21,7 +21,7 @@ def _stored() -> Batch:
     return build_batch(RECORDS, base_offset=7)
 
 
-def test_bytes_are_those_of_kafka_0_10() -> None:
+def test_message_set_encoding_matches_kafka_0_10() -> None:
     """Offset, size, CRC, magic, attributes, timestamp, key, value."""
     body = struct.pack(">bbqi1si3s", 1, 0, 1000, 1, b"k", 3, b"one")
     expected = struct.pack(">qiI", 7, len(body) + 4, crc32(body)) + body
@@ -29,7 +29,7 @@ def test_bytes_are_those_of_kafka_0_10() -> None:
 
 
 @pytest.mark.parametrize("magic", [0, 1])
-def test_records_survive_both_ways(magic: int) -> None:
+def test_records_round_trip_through_message_sets(magic: int) -> None:
     """Format v0 has no timestamps; offsets begin at 0 again, as a producer sends them."""
     records = decode_records(batch_of(memoryview(message_set([_stored()], magic))))
     times = [1000, 2000] if magic else [-1, -1]
@@ -41,8 +41,7 @@ def test_records_survive_both_ways(magic: int) -> None:
 
 
 @pytest.mark.parametrize("codec", [Codec.GZIP, Codec.SNAPPY, Codec.LZ4])
-def test_compressed_messages_are_the_value_of_one_message(codec: Codec) -> None:
-    """The batch has the same compression."""
+def test_compressed_wrapper_message_becomes_a_batch_with_the_same_codec(codec: Codec) -> None:
     inner = compress(codec, message_set([_stored()], 1))
     body = struct.pack(">bbqii", 1, codec, 2000, -1, len(inner)) + inner
     batch = batch_of(memoryview(struct.pack(">qiI", 1, len(body) + 4, crc32(body)) + body))
@@ -56,7 +55,7 @@ def test_incomplete_last_message_is_left_out() -> None:
     assert batch_of(memoryview(data)[:-1]).record_count == 1
 
 
-def test_control_batches_are_left_out() -> None:
+def test_down_conversion_drops_control_batches() -> None:
     """An old consumer would deliver them."""
     marker = build_batch(RECORDS, control=True, transactional=True)
     assert message_set([marker], 0) == b""
@@ -74,8 +73,7 @@ def test_damaged_message_is_refused(position: int, code: ErrorCode) -> None:
     assert raised.value.code is code
 
 
-def test_empty_set_is_refused() -> None:
-    """As an empty batch is."""
+def test_empty_message_set_is_rejected() -> None:
     with pytest.raises(KafkaError) as raised:
         batch_of(memoryview(b""))
     assert raised.value.code is ErrorCode.INVALID_RECORD

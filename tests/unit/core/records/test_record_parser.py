@@ -29,10 +29,9 @@ _records = st.lists(
 
 @pytest.mark.parametrize("codec", list(Codec))
 @given(records=_records, base_offset=st.integers(0, 2**50))
-def test_records_come_back_as_built(
+def test_records_round_trip_with_every_codec(
     codec: Codec, records: list[DecodedRecord], base_offset: int
 ) -> None:
-    """Decoding gives the records that were put in, with dense offsets, for every codec."""
     batch = build_batch(records, base_offset=base_offset, codec=codec)
     check_crc(batch)
     want = [item._replace(offset=offset) for offset, item in enumerate(records, base_offset)]
@@ -53,8 +52,7 @@ def test_key_scan_agrees_with_decoding(
     assert records_at(batch, [key[3] for key in keys[::3]]) == decoded[::3]
 
 
-def test_null_and_empty_are_not_the_same() -> None:
-    """A missing key or value stays missing, an empty one stays empty."""
+def test_null_and_empty_keys_and_values_stay_distinct() -> None:
     batch = build_batch([record(None, b""), record(b"", None)])
     assert [(item.key, item.value) for item in decode_records(batch)] == [
         (b"", None),
@@ -63,8 +61,7 @@ def test_null_and_empty_are_not_the_same() -> None:
 
 
 @pytest.mark.parametrize("count", [0, 2, -1, 2**31 - 1])
-def test_record_count_that_does_not_fit_is_corrupt(count: int) -> None:
-    """The header's count must be exactly what follows."""
+def test_wrong_record_count_is_corrupt(count: int) -> None:
     data = bytearray(batch_of(1).view)
     data[57:61] = count.to_bytes(4, signed=True)
     for read in (decode_records, scan_keys):

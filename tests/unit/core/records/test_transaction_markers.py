@@ -16,8 +16,7 @@ from minikafka.core.records.transaction_markers import (
 
 
 @pytest.mark.parametrize("committed", [True, False])
-def test_a_marker_says_what_it_was_built_of(*, committed: bool) -> None:
-    """Commit or abort, and the coordinator's epoch, in a transactional control batch."""
+def test_transaction_marker_round_trips(*, committed: bool) -> None:
     marker = EndTransactionMarker(committed, 7)
     batch = Batch(build_marker(9, 2, marker, 1_000).view)
     check_crc(batch)
@@ -30,28 +29,26 @@ def test_a_marker_says_what_it_was_built_of(*, committed: bool) -> None:
     )
 
 
-def test_a_marker_has_kafkas_bytes() -> None:
+def test_marker_encoding_matches_kafka() -> None:
     """Key: version and type; value: version and coordinator epoch, all big endian."""
     batch = build_marker(9, 2, EndTransactionMarker(committed=True, coordinator_epoch=7), 0)
     (record,) = decode_records(batch)
     assert (record.key, record.value) == (b"\0\0\0\1", b"\0\0\0\0\0\7")
 
 
-def test_other_control_batches_are_no_markers() -> None:
-    """A leader change ends no transaction."""
+def test_leader_change_control_batch_is_not_a_marker() -> None:
     batch = build_batch([DecodedRecord(0, 0, b"\0\0\0\2", b"")], control=True)
     assert decode_marker(batch) is None
 
 
-def test_an_emptied_marker_says_nothing() -> None:
+def test_empty_control_batch_decodes_to_no_marker() -> None:
     """Compaction may leave a control batch without its record."""
     batch = build_marker(9, 2, EndTransactionMarker(committed=True, coordinator_epoch=7), 0)
     assert decode_marker(keep_records(batch, (), now_timestamp_ms=0)) is None
 
 
 @pytest.mark.parametrize(("key", "value"), [(b"\0", b"\0" * 6), (b"\0\0\0\1", b"\0" * 5)])
-def test_a_cut_marker_is_corrupt(key: bytes, value: bytes) -> None:
-    """Where its type or the coordinator's epoch is not there, that is an error."""
+def test_truncated_marker_is_corrupt(key: bytes, value: bytes) -> None:
     batch = build_batch([DecodedRecord(0, 0, key, value)], control=True, producer_id=9)
     with pytest.raises(KafkaError) as refusal:
         decode_marker(batch)

@@ -50,7 +50,7 @@ def _patched(position: int, data: bytes, *timestamps_ms: int) -> bytes:
     ("in_header", "timestamps_ms"),
     [(0, (-1, -1)), (-1, (5, 9)), (4, (5, 9)), (7, (5,)), (10**12, (5, 9))],
 )
-def test_doubtful_max_timestamp_is_computed_from_the_records(
+def test_implausible_max_timestamp_is_recomputed_from_the_records(
     in_header: int, timestamps_ms: tuple[int, ...]
 ) -> None:
     """Retention deletes by this field, and librdkafka writes 0 for records without a timestamp."""
@@ -61,8 +61,7 @@ def test_doubtful_max_timestamp_is_computed_from_the_records(
     assert Batch(batch.view).max_timestamp_ms == batch.max_timestamp_ms == max(timestamps_ms)
 
 
-def test_a_good_batch_is_returned_over_the_same_bytes() -> None:
-    """Nothing is copied on the way in."""
+def test_valid_batch_is_returned_without_copying() -> None:
     sent = batch_of(1, 2).view
     batch = _validate(sent)
     assert batch.view.obj is sent.obj
@@ -70,8 +69,7 @@ def test_a_good_batch_is_returned_over_the_same_bytes() -> None:
 
 
 @pytest.mark.parametrize("records", [None, b"", bytes(10), bytes(batch_of(1).view)[:-1]])
-def test_less_than_a_batch_is_an_invalid_record(records: bytes | None) -> None:
-    """None, nothing, a stump and a batch cut off are all no batch at all."""
+def test_missing_or_truncated_batch_gets_invalid_record(records: bytes | None) -> None:
     assert _refusal(records).code is ErrorCode.INVALID_RECORD
 
 
@@ -81,7 +79,7 @@ def test_two_batches_are_an_invalid_record() -> None:
     assert _refusal(two).code is ErrorCode.INVALID_RECORD
 
 
-def test_the_stump_of_a_second_batch_is_cut_off() -> None:
+def test_partial_second_batch_is_dropped() -> None:
     """Kafka lets it pass and stores only the whole batch."""
     sent = bytes(batch_of(1).view)
     assert bytes(_validate(sent + b"\0\1\2").view) == sent
@@ -96,20 +94,19 @@ def test_old_formats_are_invalid_records(magic: int) -> None:
 
 
 def test_zstd_needs_produce_7() -> None:
-    """Earlier versions promise consumers that cannot read it (KIP-110)."""
+    """Clients of earlier versions cannot decompress zstd (KIP-110)."""
     sent = batch_of(1, codec=Codec.ZSTD).view
     assert _refusal(sent, api_version=6).code is ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
     assert _validate(sent, api_version=7).codec == Codec.ZSTD
 
 
-def test_codec_that_does_not_exist_is_found_first_before_produce_7() -> None:
-    """There the codec is looked at before the batch is given to the log."""
+def test_unknown_codec_is_rejected_before_log_validation_below_produce_v7() -> None:
     error = _refusal(_patched(21, (5).to_bytes(2)), api_version=6)
     assert error.code is ErrorCode.UNKNOWN_SERVER_ERROR
     assert not isinstance(error, RecordsRefused)
 
 
-def test_more_records_than_fit_are_refused() -> None:
+def test_record_count_too_large_for_the_batch_size_is_rejected() -> None:
     """A record takes seven bytes at least, so that a forged count is seen from the header."""
     smallest = build_batch([record(b"")] * 3)
     assert _validate(smallest.view)
@@ -122,8 +119,7 @@ def test_more_records_than_fit_are_refused() -> None:
     assert isinstance(error, RecordsRefused)
 
 
-def test_compressed_records_may_be_many_in_few_bytes() -> None:
-    """The size of compressed data does not limit the number of records in a batch."""
+def test_record_count_is_not_limited_by_the_compressed_size() -> None:
     batch = batch_of(*[1] * 500, codec=Codec.GZIP)
     assert batch.size < 61 + 7 * 500
     assert _validate(batch.view).record_count == 500
@@ -144,8 +140,7 @@ def test_size_limit_includes_the_header() -> None:
     assert error.code is ErrorCode.MESSAGE_TOO_LARGE
 
 
-def test_too_large_and_corrupt_is_too_large() -> None:
-    """Kafka looks at the size first."""
+def test_size_is_checked_before_the_crc() -> None:
     sent = bytearray(batch_of(1).view)
     sent[-2] ^= 1
     assert _refusal(bytes(sent), max_message_bytes=10).code is ErrorCode.MESSAGE_TOO_LARGE
@@ -174,16 +169,17 @@ def test_too_large_and_corrupt_is_too_large() -> None:
         "codec 5",
     ],
 )
-def test_header_that_cannot_be_is_refused(sent: bytes, code: ErrorCode) -> None:
-    """Such a refusal is a `RecordsRefused` that blames no single record."""
+def test_invalid_batch_header_is_rejected_without_record_errors(
+    sent: bytes, code: ErrorCode
+) -> None:
     error = _refusal(sent)
     assert error.code is code
     assert isinstance(error, RecordsRefused)
     assert error.record_errors == ()
 
 
-def test_records_ahead_of_the_limit_are_named() -> None:
-    """The default limit is an hour ahead of now; the edge is allowed (KIP-937)."""
+def test_timestamps_too_far_in_the_future_get_record_errors() -> None:
+    """A timestamp exactly at the limit is accepted (KIP-937)."""
     latest = NOW + 3_600
     assert _validate(batch_of(latest).view)
     error = _refusal(batch_of(latest, latest + 1, 5, latest + 9).view)
@@ -192,26 +188,22 @@ def test_records_ahead_of_the_limit_are_named() -> None:
     assert [item.batch_index for item in error.record_errors] == [1, 3]
 
 
-def test_records_behind_the_limit_are_named() -> None:
-    """A record older than the bound counts even where the batch's newest is in time."""
+def test_timestamps_too_far_in_the_past_get_record_errors() -> None:
     error = _refusal(batch_of(NOW, NOW - 11).view, timestamp_before_max_ms=10)
     assert isinstance(error, RecordsRefused)
     assert [item.batch_index for item in error.record_errors] == [1]
     assert _validate(batch_of(NOW, NOW - 10).view, timestamp_before_max_ms=10)
 
 
-def test_records_without_a_timestamp_are_in_time() -> None:
-    """-1 stands for none and is not compared."""
+def test_records_without_a_timestamp_skip_the_timestamp_check() -> None:
     assert _validate(batch_of(-1).view, timestamp_before_max_ms=10)
 
 
-def test_times_do_not_matter_where_the_broker_sets_them() -> None:
-    """With LogAppendTime the producer's times are overwritten anyway."""
+def test_log_append_time_skips_the_timestamp_check() -> None:
     assert _validate(batch_of(NOW * 100).view, log_append_time=True)
 
 
-def test_compacted_topic_wants_keys() -> None:
-    """Each record without a key is named."""
+def test_compacted_topic_rejects_records_without_a_key() -> None:
     sent = build_batch([record(key=b"k"), record(key=None), record(key=b"")]).view
     error = _refusal(sent, compacted=True, partition=PARTITION)
     assert error.code is ErrorCode.INVALID_RECORD
@@ -220,8 +212,7 @@ def test_compacted_topic_wants_keys() -> None:
     assert [item.batch_index for item in error.record_errors] == [1]
 
 
-def test_log_append_time_of_a_producer_is_cleared_on_a_topic_with_create_time() -> None:
-    """The records count by their own times again, and the CRC is right."""
+def test_log_append_time_flag_is_cleared_on_a_create_time_topic() -> None:
     batch = _validate(
         bytearray(build_batch([record(timestamp_ms=5)], log_append_time_ms=9).view)
     )
@@ -231,15 +222,13 @@ def test_log_append_time_of_a_producer_is_cleared_on_a_topic_with_create_time() 
     assert [item.timestamp_ms for item in decode_records(batch)] == [5]
 
 
-def test_log_append_time_of_a_producer_is_refused_on_a_topic_that_has_it() -> None:
-    """Only the broker may say when something was appended."""
+def test_producer_set_log_append_time_is_rejected_on_a_log_append_time_topic() -> None:
     sent = build_batch([record()], log_append_time_ms=9).view
     assert _refusal(sent, log_append_time=True).code is ErrorCode.INVALID_TIMESTAMP
 
 
 @pytest.mark.parametrize("codec", [Codec.NONE, Codec.GZIP, Codec.ZSTD])
-def test_topic_limits_each_record_of_a_compressed_batch(codec: Codec) -> None:
-    """The size is that of the whole decompressed record; other batches have no such limit."""
+def test_max_decompressed_message_bytes_limits_each_compressed_record(codec: Codec) -> None:
     sent = build_batch([record(b"x"), record(b"x" * 93)], codec=codec).view
     assert _validate(sent, max_decompressed_message_bytes=100).record_count == 2
     if codec is Codec.NONE:

@@ -1,4 +1,4 @@
-"""A follower: what the leader's answers do to its log."""
+"""How a follower applies fetch responses to its log."""
 
 from __future__ import annotations
 
@@ -24,8 +24,7 @@ def shape(log: PartitionLog) -> list[tuple[int, int]]:
 # --- records ---
 
 
-def test_records_are_appended_and_the_watermark_taken_over() -> None:
-    """The leader's watermark counts as far as the own log reaches."""
+def test_follower_appends_records_and_adopts_the_high_watermark() -> None:
     follower = follower_with()
     follower.on_records([follower_batch(0, 2), follower_batch(2, 2)], 3, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (4, 3)
@@ -43,44 +42,40 @@ def test_uncommitted_records_below_the_start_of_a_later_leader_are_removed(
     assert (shape(log), log.segments[0].base_offset) == ([(2, 1)], first_file)
 
 
-def test_watermark_never_passes_the_own_log_end() -> None:
-    """A follower does not count records that it lacks as committed."""
+def test_follower_high_watermark_is_capped_at_its_log_end() -> None:
     follower = follower_with()
     follower.on_records([follower_batch(0, 2)], 9, 0)
     assert follower.log.high_watermark == 2
 
 
-def test_watermark_never_goes_back_within_a_leadership() -> None:
-    """An answer that overtook a newer one, or a new leader that knows less, takes nothing back."""
+def test_follower_high_watermark_does_not_decrease() -> None:
+    """A delayed response or a new leader can report a lower high watermark."""
     follower = follower_with(0, 0, 0)
     follower.on_records([], 3, 0)
     follower.on_records([], 1, 0)
     assert follower.log.high_watermark == 3
 
 
-def test_batches_already_there_are_passed_over() -> None:
-    """An answer that begins below the log end is appended from the end on."""
+def test_already_replicated_batches_are_skipped() -> None:
     follower = follower_with(0, 0)
     follower.on_records([follower_batch(n) for n in range(4)], 0, 0)
     assert shape(follower.log) == [(0, 0), (1, 0), (2, 0), (3, 0)]
 
 
-def test_answer_with_nothing_new_appends_nothing() -> None:
-    """All of it below the end: only the watermark counts."""
+def test_response_without_new_batches_only_updates_the_high_watermark() -> None:
     follower = follower_with(0, 0)
     follower.on_records([follower_batch(0), follower_batch(1)], 2, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (2, 2)
 
 
-def test_answer_behind_a_gap_is_ignored() -> None:
-    """It is from before a truncation; neither its records nor its watermark count."""
+def test_response_that_starts_beyond_the_log_end_is_ignored() -> None:
+    """It answers a fetch that was sent before a truncation."""
     follower = follower_with(0, 0)
     follower.on_records([follower_batch(5)], 4, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (2, 0)
 
 
-def test_gaps_of_a_compacted_log_are_taken_over_below_the_watermark() -> None:
-    """A new leader may know a smaller one than it had: behind its gap nothing is taken yet."""
+def test_compaction_gaps_are_accepted_only_below_the_leaders_high_watermark() -> None:
     follower = follower_with(0, 0)
     follower.on_records([follower_batch(4), follower_batch(6, epoch=1)], 6, 0)
     assert shape(follower.log) == [(0, 0), (1, 0), (4, 0), (6, 1)]
@@ -100,8 +95,7 @@ def test_log_start_follows_the_leaders_up_to_the_watermark() -> None:
     assert follower.log.log_start_offset == 4
 
 
-def test_log_that_starts_inside_a_batch_takes_that_batch() -> None:
-    """The leader's log may start in the middle of a batch, which it then sends whole."""
+def test_follower_accepts_a_batch_that_straddles_the_leaders_log_start() -> None:
     follower = follower_with()
     assert follower.on_out_of_range(5)
     follower.on_records([follower_batch(3, 5), follower_batch(8, 1)], 9, 5)
@@ -130,10 +124,9 @@ def test_log_that_starts_inside_a_batch_takes_that_batch() -> None:
         ((4, 4), (2, 1), ()),
     ],
 )
-def test_log_is_cut_where_it_leaves_the_leaders(
+def test_follower_truncates_at_the_point_of_divergence(
     own: tuple[int, ...], told: tuple[int, int], left: tuple[int, ...]
 ) -> None:
-    """A follower keeps the prefix that both logs may share, and returns the new log end."""
     follower = follower_with(*own)
     assert follower.on_divergence(*told) == len(left)
     assert shape(follower.log) == list(enumerate(left))
@@ -141,8 +134,7 @@ def test_log_is_cut_where_it_leaves_the_leaders(
     follower.log.check_invariants()
 
 
-def test_epoch_without_records_is_forgotten_too() -> None:
-    """A leadership that wrote nothing left an epoch at the end; it must not be claimed again."""
+def test_divergence_truncation_drops_an_epoch_without_records() -> None:
     follower = follower_with(0, 0)
     follower.log.epochs.assign(3, 2)
     assert follower.log.last_epoch == 3
@@ -150,8 +142,7 @@ def test_epoch_without_records_is_forgotten_too() -> None:
     assert follower.log.last_epoch == 0
 
 
-def test_watermark_follows_a_truncation() -> None:
-    """Truncation lowers the high watermark to the new log end offset."""
+def test_truncation_lowers_the_high_watermark() -> None:
     follower = follower_with(0, 1, 1)
     follower.on_records([], 3, 0)
     follower.on_divergence(0, 1)
@@ -161,8 +152,7 @@ def test_watermark_follows_a_truncation() -> None:
 # --- out of range ---
 
 
-def test_log_that_ends_before_the_leaders_begins_starts_over() -> None:
-    """The follower discards its log and continues at the leader's log start offset."""
+def test_follower_behind_the_leaders_log_start_resets_its_log() -> None:
     follower = follower_with(0, 0)
     assert follower.on_out_of_range(7)
     log = follower.log
@@ -171,8 +161,9 @@ def test_log_that_ends_before_the_leaders_begins_starts_over() -> None:
 
 
 @pytest.mark.parametrize("leader_log_start", [-1, 0, 2])
-def test_log_that_reaches_the_leaders_is_kept(leader_log_start: int) -> None:
-    """Up to the leader's first offset there is no gap, so nothing is thrown away."""
+def test_follower_that_reaches_the_leaders_log_start_keeps_its_log(
+    leader_log_start: int,
+) -> None:
     follower = follower_with(0, 0)
     assert not follower.on_out_of_range(leader_log_start)
     assert shape(follower.log) == [(0, 0), (1, 0)]

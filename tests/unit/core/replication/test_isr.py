@@ -16,8 +16,9 @@ from minikafka.core.replication.isr import effective_min_isr, is_caught_up
         (9, 30_001, False),
     ],
 )
-def test_lag_is_time_behind_not_silence(end: int, silent_ms: int, want: bool) -> None:
-    """A follower is out after replica.lag.time.max.ms behind the end, however long it idled."""
+def test_follower_lags_only_if_behind_the_log_end_for_the_lag_time(
+    end: int, silent_ms: int, want: bool
+) -> None:
     assert is_caught_up(end, 10, 5_000, 5_000 + silent_ms, 30_000) is want
 
 
@@ -25,5 +26,4 @@ def test_lag_is_time_behind_not_silence(end: int, silent_ms: int, want: bool) ->
 def test_min_isr_is_never_more_than_there_are_replicas(
     asked: int, replicas: int, want: int
 ) -> None:
-    """min.insync.replicas=2 on one replica asks for one."""
     assert effective_min_isr(asked, replicas) == want

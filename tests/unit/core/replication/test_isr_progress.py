@@ -6,15 +6,13 @@ from minikafka.core.base.ids import NO_OFFSET
 from minikafka.core.replication.isr import FollowerProgress
 
 
-def test_nothing_is_known_before_the_first_fetch() -> None:
-    """A follower counts as holding nothing until it has said what it holds."""
+def test_follower_offsets_are_unknown_before_its_first_fetch() -> None:
     progress = FollowerProgress(2, 5)
     assert (progress.log_end_offset, progress.log_start_offset) == (NO_OFFSET, NO_OFFSET)
     assert (progress.broker_epoch, progress.last_caught_up_ms) == (-1, 5)
 
 
-def test_fetch_says_what_the_follower_holds() -> None:
-    """The fetch offset is its log end; it moved only where it differs from the last one."""
+def test_fetch_updates_follower_offsets_and_broker_epoch() -> None:
     progress = FollowerProgress(2, 0)
     assert progress.on_fetch(7, 3, 10, 42, 100)
     assert (progress.log_end_offset, progress.log_start_offset) == (7, 3)
@@ -23,16 +21,14 @@ def test_fetch_says_what_the_follower_holds() -> None:
     assert (progress.log_start_offset, progress.broker_epoch) == (4, 43)
 
 
-def test_follower_that_lost_its_tail_is_believed() -> None:
-    """The end may go back: after a truncation the follower holds less."""
+def test_follower_log_end_offset_may_decrease_after_truncation() -> None:
     progress = FollowerProgress(2, 0)
     progress.on_fetch(7, 0, 7, 1, 100)
     assert progress.on_fetch(4, 0, 7, 1, 200)
     assert progress.log_end_offset == 4
 
 
-def test_fetch_at_the_end_is_caught_up_now() -> None:
-    """A follower that fetches at the leader's log end offset is caught up."""
+def test_fetch_at_the_log_end_marks_the_follower_caught_up() -> None:
     progress = FollowerProgress(2, 0)
     progress.on_fetch(10, 0, 10, 1, 100)
     assert progress.last_caught_up_ms == 100
@@ -57,8 +53,7 @@ def test_follower_that_falls_behind_is_not_caught_up() -> None:
     assert progress.last_caught_up_ms == 0
 
 
-def test_first_fetch_behind_the_end_proves_nothing() -> None:
-    """Before there was a fetch there was no end that could have been reached."""
+def test_first_fetch_below_the_log_end_does_not_count_as_caught_up() -> None:
     progress = FollowerProgress(2, -30_001)
     progress.on_fetch(5, 0, 10, 1, 100)
     assert progress.last_caught_up_ms == -30_001

@@ -1,4 +1,4 @@
-"""The leader of one partition: watermark, acks, and the ISR it would like."""
+"""The partition leader: high watermark, acks and proposed ISR changes."""
 
 from __future__ import annotations
 
@@ -55,8 +55,7 @@ def fetched(leader: PartitionLeader, follower: int, offset: int, now_ms: int = 0
 # --- the high watermark ---
 
 
-def test_high_watermark_is_what_every_in_sync_replica_holds() -> None:
-    """It moves with the slowest member of the ISR, and not before it."""
+def test_high_watermark_is_the_lowest_log_end_in_the_isr() -> None:
     leader = leader_of()
     write(leader, 3)
     assert not fetched(leader, 2, 3)
@@ -84,8 +83,8 @@ def test_follower_outside_isr_does_not_hold_back_high_watermark() -> None:
     assert leader.log.high_watermark == 2
 
 
-def test_follower_about_to_join_holds_the_watermark_until_it_lags() -> None:
-    """One that was at the end a moment ago gets the chance to catch the moving end."""
+def test_recently_caught_up_follower_outside_the_isr_holds_back_the_watermark() -> None:
+    """Otherwise it could never reach the high watermark of a busy partition."""
     leader = leader_of(isr=(1, 2))
     fetched(leader, 3, 0, now_ms=1_000)
     leader.append(batch_of(1_000), 1, NOW_TIMESTAMP_MS)
@@ -96,7 +95,7 @@ def test_follower_about_to_join_holds_the_watermark_until_it_lags() -> None:
 
 
 def test_fenced_follower_does_not_hold_the_watermark() -> None:
-    """It cannot join the ISR, so there is no end for it to catch (KIP-841)."""
+    """A fenced broker cannot join the ISR (KIP-841)."""
     leader = leader_of(isr=(1, 2), gone=(3,))
     fetched(leader, 3, 0, now_ms=1_000)
     leader.append(batch_of(1_000), 1, NOW_TIMESTAMP_MS)
@@ -104,8 +103,8 @@ def test_fenced_follower_does_not_hold_the_watermark() -> None:
     assert leader.log.high_watermark == 1
 
 
-def test_follower_of_another_registration_is_not_wished_into_the_isr() -> None:
-    """Its fetches are from before a restart, and so is what it said it holds (KIP-903)."""
+def test_follower_with_a_stale_broker_epoch_is_not_proposed_for_the_isr() -> None:
+    """It may have lost records in the restart since that fetch (KIP-903)."""
     leader = leader_of(isr=(1, 2))
     leader.on_follower_fetch(3, 0, 0, 99, 0)
     assert leader.isr_change(0) is None
@@ -113,7 +112,7 @@ def test_follower_of_another_registration_is_not_wished_into_the_isr() -> None:
     assert leader.isr_change(0) is not None
 
 
-def test_late_fetch_of_a_former_registration_says_nothing() -> None:
+def test_late_fetch_with_an_old_broker_epoch_is_ignored() -> None:
     """A dead process's last fetch may arrive after its successor's first one (KIP-903)."""
     leader = leader_of(isr=(1, 2), written=5)
     assert not leader.on_follower_fetch(3, 5, 0, 103, 10)
@@ -124,7 +123,7 @@ def test_late_fetch_of_a_former_registration_says_nothing() -> None:
     assert 3 in wish.isr
 
 
-def test_watermark_waits_for_whom_the_controller_may_have_added() -> None:
+def test_high_watermark_waits_for_a_replica_pending_isr_addition() -> None:
     """While an ISR change is in flight the larger of the two sets counts (KIP-497)."""
     leader = leader_of(isr=(1, 2))
     leader.pending_isr = (1, 2, 3)
@@ -136,8 +135,7 @@ def test_watermark_waits_for_whom_the_controller_may_have_added() -> None:
     assert leader.log.high_watermark == 1
 
 
-def test_watermark_waits_for_whom_the_controller_has_not_removed_yet() -> None:
-    """A wish to shrink the ISR is not a smaller ISR."""
+def test_high_watermark_waits_for_a_replica_pending_isr_removal() -> None:
     leader = leader_of()
     write(leader, 1)
     fetched(leader, 2, 1)
@@ -148,8 +146,7 @@ def test_watermark_waits_for_whom_the_controller_has_not_removed_yet() -> None:
     assert leader.log.high_watermark == 1
 
 
-def test_sole_replica_commits_what_it_writes() -> None:
-    """With nobody to wait for, the watermark is the log end."""
+def test_sole_replica_commits_on_append() -> None:
     leader = PartitionLeader(
         open_log(),
         1,
@@ -164,8 +161,8 @@ def test_sole_replica_commits_what_it_writes() -> None:
     assert leader.log.high_watermark == 2
 
 
-def test_watermark_stands_still_under_min_isr() -> None:
-    """With fewer in-sync replicas than min.insync.replicas nothing is committed (KAFKA-15583)."""
+def test_high_watermark_does_not_advance_below_min_isr() -> None:
+    """KAFKA-15583."""
     leader = leader_of(isr=(1,), min_insync_replicas=2)
     write(leader, 1)
     assert not leader.maybe_advance_high_watermark(LAG_MS * 2)
@@ -176,7 +173,7 @@ def test_watermark_stands_still_under_min_isr() -> None:
     assert leader.log.high_watermark == 1
 
 
-def test_follower_that_lost_its_tail_does_not_take_the_watermark_back() -> None:
+def test_follower_truncation_does_not_lower_the_high_watermark() -> None:
     """The high watermark never falls, because consumers may have read up to it."""
     leader = leader_of()
     write(leader, 3)
@@ -208,21 +205,18 @@ def test_acks_all_is_refused_under_min_isr_before_anything_is_written() -> None:
 
 
 @pytest.mark.parametrize("acks", [0, 1])
-def test_min_isr_concerns_acks_all_only(acks: int) -> None:
-    """Other producers did not ask for it."""
+def test_min_isr_applies_only_to_acks_all(acks: int) -> None:
     leader = leader_of(isr=(1,), min_insync_replicas=2)
     assert leader.append(batch_of(), acks, NOW_TIMESTAMP_MS).base_offset == 0
 
 
-def test_append_is_stamped_with_this_leaderships_epoch() -> None:
-    """The epoch begins where the first batch of it lies."""
+def test_append_uses_the_current_leader_epoch() -> None:
     leader = leader_of(written=2)
     write(leader, 1)
     assert leader.log.epochs.entries[-1] == (EPOCH, 2)
 
 
-def test_isr_that_shrank_meanwhile_is_an_error_after_append() -> None:
-    """A write fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR has become too small."""
+def test_isr_shrink_causes_not_enough_replicas_after_append() -> None:
     leader = leader_of(min_insync_replicas=2)
     assert leader.acks_error() == ErrorCode.NONE
     leader.on_partition_changed((1,), 8, 0)
@@ -237,7 +231,7 @@ def test_min_isr_is_bounded_by_the_replicas() -> None:
 
 
 def test_low_watermark_is_the_least_log_start_of_all_replicas() -> None:
-    """It is unknown until each follower has told its own."""
+    """It is unknown until every follower has fetched."""
     leader = leader_of()
     for _ in range(6):
         write(leader, 1)
@@ -256,7 +250,7 @@ def test_low_watermark_is_the_least_log_start_of_all_replicas() -> None:
 # --- the ISR ---
 
 
-def test_follower_that_stays_behind_is_wished_out_of_the_isr() -> None:
+def test_lagging_follower_is_proposed_for_isr_removal() -> None:
     """After more than replica.lag.time.max.ms behind, and not a millisecond before (KIP-16)."""
     leader = leader_of()
     write(leader, 1)
@@ -275,7 +269,6 @@ def test_idle_follower_stays_in_the_isr() -> None:
 
 
 def test_in_sync_follower_gets_a_full_lag_time_for_its_first_fetch() -> None:
-    """A new leader does not throw out whom it has not heard yet."""
     leader = leader_of(written=1, now_ms=50_000)
     assert leader.isr_change(50_000 + LAG_MS) is None
     wish = leader.isr_change(50_001 + LAG_MS)
@@ -308,8 +301,8 @@ def test_follower_that_never_fetched_does_not_join() -> None:
     assert leader_of(isr=(1, 2)).isr_change(0) is None
 
 
-def test_dropped_follower_that_is_silent_does_not_join_again() -> None:
-    """Under min.insync.replicas the watermark waits where it is; being there is not enough."""
+def test_removed_follower_must_fetch_again_to_rejoin_the_isr() -> None:
+    """Below min.insync.replicas the high watermark stops, so even a dead follower is at it."""
     leader = leader_of(min_insync_replicas=2)
     for follower in (2, 3):
         fetched(leader, follower, 0)
@@ -323,8 +316,7 @@ def test_dropped_follower_that_is_silent_does_not_join_again() -> None:
     assert leader.isr_change(LAG_MS + 2) == IsrRequest((1, 3), (-1, 103), EPOCH, 8)
 
 
-def test_one_wish_is_in_flight_at_a_time() -> None:
-    """Until the controller has answered there is no second one."""
+def test_only_one_isr_change_is_in_flight() -> None:
     leader = leader_of(isr=(1,))
     fetched(leader, 2, 0)
     wish = leader.isr_change(0)
@@ -338,8 +330,7 @@ def test_one_wish_is_in_flight_at_a_time() -> None:
     assert (following.isr, following.partition_epoch) == ((1, 2, 3), 8)
 
 
-def test_wish_keeps_the_order_of_the_replicas() -> None:
-    """The ISR is named in assignment order, whoever came first."""
+def test_proposed_isr_is_in_replica_assignment_order() -> None:
     leader = leader_of(isr=(3, 1))
     fetched(leader, 3, 0)
     fetched(leader, 2, 0)

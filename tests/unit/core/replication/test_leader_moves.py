@@ -1,4 +1,4 @@
-"""The leader of one partition while replicas come and go."""
+"""The partition leader during a reassignment."""
 
 from __future__ import annotations
 
@@ -22,8 +22,7 @@ def test_added_replica_joins_the_isr_once_it_has_caught_up() -> None:
     assert (wish.isr, wish.partition_epoch) == (with_four, 8)
 
 
-def test_removed_replica_is_none_any_more() -> None:
-    """Its fetches are refused, and it holds nothing back."""
+def test_removed_replica_cannot_fetch_or_hold_back_the_high_watermark() -> None:
     leader = leader_of()
     write(leader, 1)
     fetched(leader, 2, 1)
@@ -34,7 +33,7 @@ def test_removed_replica_is_none_any_more() -> None:
     assert error.value.code == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_replica_removed_and_added_again_begins_anew() -> None:
+def test_readded_replica_starts_with_unknown_progress() -> None:
     """The leader forgets a removed replica's progress, because its log may be gone."""
     leader = leader_of(written=3)
     for follower in (2, 3):

@@ -11,15 +11,13 @@ from minikafka.core.replication.quota import ALL, ReplicationQuota, throttled_pa
     ("entries", "want"),
     [([], ()), (["*"], ALL), (["0:1", "1:2", "2:1"], (0, 2)), (["0:2"], ())],
 )
-def test_throttled_replicas_name_partition_and_broker(
+def test_throttled_replicas_config_selects_this_brokers_partitions(
     entries: list[str], want: tuple[int, ...]
 ) -> None:
-    """Only those of this broker count; a star is every one."""
     assert throttled_partitions(entries, 1) == want
 
 
-def test_quota_is_active_while_something_is_throttled() -> None:
-    """The quota is active while it throttles a partition, and reports which ones it does."""
+def test_quota_is_active_only_while_a_partition_is_throttled() -> None:
     quota = ReplicationQuota()
     assert not quota.active
     quota.throttle("t", (1,))
@@ -34,8 +32,7 @@ def test_quota_is_active_while_something_is_throttled() -> None:
     assert not quota.active
 
 
-def test_rate_is_over_one_sample_at_least() -> None:
-    """The first bytes of all are no burst without end."""
+def test_rate_is_averaged_over_at_least_one_sample() -> None:
     quota = ReplicationQuota(sample_count=3, sample_ms=1_000)
     quota.bound = 500
     quota.record(500, 10_000)
@@ -44,8 +41,7 @@ def test_rate_is_over_one_sample_at_least() -> None:
     assert quota.is_exceeded(10_001)
 
 
-def test_old_traffic_is_forgotten() -> None:
-    """Old traffic weighs less as time passes, and finally leaves the rate altogether."""
+def test_old_samples_expire_from_the_rate() -> None:
     quota = ReplicationQuota(sample_count=3, sample_ms=1_000)
     quota.bound = 500
     quota.record(1_000, 0)
@@ -54,8 +50,7 @@ def test_old_traffic_is_forgotten() -> None:
     assert quota.rate(3_000) == 0
 
 
-def test_without_a_bound_nothing_is_exceeded() -> None:
-    """Throttled replicas without a rate go as fast as others."""
+def test_quota_without_a_limit_is_never_exceeded() -> None:
     quota = ReplicationQuota()
     quota.record(1 << 40, 0)
     assert not quota.is_exceeded(0)

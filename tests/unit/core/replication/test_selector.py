@@ -27,8 +27,7 @@ def replicated(isr: tuple[int, ...] = (1, 2, 3)) -> PartitionLeader:
     return leader
 
 
-def test_consumer_reads_from_the_furthest_replica_in_its_rack() -> None:
-    """A consumer reads from its rack's best replica, or else from the leader (KIP-392)."""
+def test_most_caught_up_replica_in_the_consumers_rack_is_chosen() -> None:
     leader = replicated()
     assert chosen(leader, "b") == 3
     assert chosen(leader, "a") is None
@@ -37,12 +36,10 @@ def test_consumer_reads_from_the_furthest_replica_in_its_rack() -> None:
 
 
 def test_leader_is_preferred_in_its_own_rack() -> None:
-    """Nobody is sent away from a leader that is as near."""
     assert chosen(replicated(), "b", racks={1: "b", 2: "b"}) is None
 
 
-def test_of_equal_replicas_the_highest_id_is_taken() -> None:
-    """As Kafka's comparison of replicas ends."""
+def test_replica_tie_is_broken_by_the_highest_broker_id() -> None:
     leader = replicated()
     fetched(leader, 2, 5)
     assert chosen(leader, "b") == 3
@@ -64,12 +61,10 @@ def test_replica_without_the_offset_is_not_chosen() -> None:
 
 
 def test_dead_broker_is_not_chosen() -> None:
-    """Only living ones have a rack here."""
     assert chosen(replicated(), "b", racks={1: "a", 2: "b"}) == 2
 
 
 def test_unknown_selector_is_refused() -> None:
-    """As a class that Kafka cannot load; none is no selector."""
     assert selector_of(None) is None
     assert selector_of(RACK_AWARE) == RACK_AWARE
     with pytest.raises(ConfigError, match=r"RackAwareReplicaSelector, not com\.example\.Mine"):

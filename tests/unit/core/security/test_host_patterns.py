@@ -38,10 +38,9 @@ def test_addresses_are_compared_as_java_writes_them(address: str, expected: str)
         ("10.0.0.1", "10.0.0/8", False),
     ],
 )
-def test_ranges_contain_addresses_of_their_family(
+def test_host_pattern_matches_wildcard_address_or_cidr_range(
     host: str, pattern: str, expected: bool
 ) -> None:
-    """Invalid ranges, which a broker does not store, contain nothing."""
     assert host_matches(host, pattern) is expected
 
 

@@ -31,7 +31,7 @@ def test_more_specific_configs_take_precedence() -> None:
         ({"listener.name.a.ssl.client.auth": "requested"}, "SASL_SSL", "requested"),
     ],
 )
-def test_sasl_listeners_ask_for_certificates_only_by_name(
+def test_sasl_ssl_needs_a_listener_prefix_for_ssl_client_auth(
     given: dict[str, str], protocol: str, expected: str
 ) -> None:
     """As in Kafka (KIP-684)."""

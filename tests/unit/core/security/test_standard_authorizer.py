@@ -1,4 +1,4 @@
-"""The authorizer's answers, compared with a plain reading of the rules."""
+"""The authorizer, compared with a simple reference model of the ACL rules."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from tests.support.drawn_acls import CONFIG, answer, authorizer_of, draw_world, 
 ALICE = Principal("alice")
 
 
-def test_answers_are_those_of_a_plain_reading() -> None:
-    """Both answers are frequent, so that neither hides a mistake."""
+def test_authorizer_agrees_with_the_reference_model() -> None:
+    """Allowed and denied cases must both be frequent for the comparison to mean anything."""
     chance = random.Random(25)
     answers = []
     for _ in range(150):
@@ -64,7 +64,9 @@ def acl(name: str, pattern: PatternType, permission: Permission) -> Acl:
         ),
     ],
 )
-def test_user_needs_one_topic_that_no_denial_covers(acls: list[Acl], expected: bool) -> None:
+def test_allows_any_needs_an_allowed_topic_that_is_not_denied(
+    acls: list[Acl], expected: bool
+) -> None:
     """Idempotent producers need it (KIP-679)."""
     index = AclIndex().changed(dict.fromkeys(acls, True))
     authorizer = configured_authorizer(CONFIG, lambda: index)
@@ -85,8 +87,7 @@ def test_lookup_does_not_walk_over_all_acls() -> None:
     ]
 
 
-def test_index_without_its_acls_is_empty() -> None:
-    """Equal sets are equal images, however they came about."""
+def test_acl_index_equality_ignores_the_order_of_changes() -> None:
     first, second = (acl(name, PatternType.LITERAL, Permission.ALLOW) for name in "ab")
     both = AclIndex().changed({first: True, second: True})
     assert both == AclIndex().changed({second: True}).changed({first: True})

@@ -1,4 +1,4 @@
-"""What the share coordinator keeps, and for whom."""
+"""The share coordinator: storing share-partition state and fencing old writers."""
 
 from __future__ import annotations
 
@@ -76,8 +76,7 @@ def refusal(call: object) -> ErrorCode:
     return caught.value.code
 
 
-def test_a_leader_reads_what_leaders_have_written() -> None:
-    """The states of all writes, from the last start offset on."""
+def test_read_returns_the_merged_state_of_all_writes() -> None:
     desk = Desk()
     desk.begin(start=3)
     assert desk.read().start_offset == 3
@@ -88,8 +87,8 @@ def test_a_leader_reads_what_leaders_have_written() -> None:
     assert isinstance(desk.log[-1], ShareUpdate)
 
 
-def test_who_was_never_begun_is_refused() -> None:
-    """Neither read nor written, but summed up and deleted without an error (KIP-932)."""
+def test_uninitialized_share_partition_is_rejected() -> None:
+    """Summary and delete requests succeed nevertheless (KIP-932)."""
     desk = Desk()
     assert refusal(desk.read) is ErrorCode.INVALID_REQUEST
     assert refusal(desk.write) is ErrorCode.INVALID_REQUEST
@@ -97,8 +96,7 @@ def test_who_was_never_begun_is_refused() -> None:
     assert desk.machine.delete(KEY).records == ()
 
 
-def test_a_leader_is_fenced_once_a_later_one_has_read() -> None:
-    """The former leader's reads and writes are refused after a later leader has read."""
+def test_read_with_a_newer_leader_epoch_fences_the_old_leader() -> None:
     desk = Desk()
     desk.begin()
     desk.read(leader=5)
@@ -109,8 +107,7 @@ def test_a_leader_is_fenced_once_a_later_one_has_read() -> None:
     assert desk.read(leader=6).batches == (ACKED,)
 
 
-def test_a_group_that_begins_anew_fences_who_knew_the_former() -> None:
-    """A later state epoch forgets all, and refuses what was written for the earlier one."""
+def test_reinitialization_clears_state_and_fences_the_old_state_epoch() -> None:
     desk = Desk()
     desk.begin()
     desk.write(ACKED)
@@ -121,7 +118,6 @@ def test_a_group_that_begins_anew_fences_who_knew_the_former() -> None:
 
 
 def test_unknown_partitions_are_refused() -> None:
-    """As is a number that is none."""
     desk = Desk()
     other = ShareKey("g", TOPIC, 1)
     unknown = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -131,8 +127,7 @@ def test_unknown_partitions_are_refused() -> None:
     assert refusal(lambda: desk.machine.delete(negative)) is ErrorCode.INVALID_REQUEST
 
 
-def test_so_many_updates_make_a_snapshot() -> None:
-    """Which says all, in the next snapshot epoch."""
+def test_snapshot_is_written_after_the_configured_number_of_updates() -> None:
     desk = Desk(updates_per_snapshot=2)
     desk.begin()
     for offset in range(3):
@@ -143,8 +138,7 @@ def test_so_many_updates_make_a_snapshot() -> None:
     assert (last.value.snapshot_epoch, last.value.batches) == (1, (StateBatch(0, 2, 2, 1),))
 
 
-def test_the_log_alone_says_all() -> None:
-    """A new coordinator knows what the former did, fences included."""
+def test_replay_restores_share_state_and_leader_epoch() -> None:
     desk = Desk()
     desk.begin()
     desk.read(leader=5)
@@ -154,8 +148,7 @@ def test_the_log_alone_says_all() -> None:
     assert refusal(lambda: later.read(KEY, 4, NOW)) is ErrorCode.FENCED_LEADER_EPOCH
 
 
-def test_what_is_deleted_is_gone() -> None:
-    """By a request, and with its topic."""
+def test_share_state_is_removed_by_delete_request_or_topic_deletion() -> None:
     desk = Desk()
     desk.begin()
     desk.do(desk.machine.delete(KEY))
@@ -166,8 +159,8 @@ def test_what_is_deleted_is_gone() -> None:
 
 
 @pytest.mark.parametrize("updates_per_snapshot", [500, 0])
-def test_a_start_offset_never_goes_back(updates_per_snapshot: int) -> None:
-    """An earlier write that comes late takes nothing back: what was below was forgotten as done."""
+def test_late_write_does_not_lower_the_start_offset(updates_per_snapshot: int) -> None:
+    """The state below the start offset is already discarded."""
     desk = Desk(updates_per_snapshot)
     desk.begin()
     desk.write(ACKED, start=5)

@@ -1,4 +1,4 @@
-"""What a share-partition gives to whom, and what it does with what they say."""
+"""Acquisition, acknowledgement and lock expiry in a share-partition."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def acquire(
     now_ms: int = 0,
     mode: AcquireMode = AcquireMode.BATCH_OPTIMIZED,
 ) -> list[tuple[int, int, int]]:
-    """Let a member have what it may of batches; `at` is where was read from."""
+    """Acquire records from the given batches; `at` is the fetch offset."""
     found = share.acquire(
         member,
         share.next_fetch_offset() if at is None else at,
@@ -48,7 +48,7 @@ def acquire(
 
 
 def say(share: SharePartition, member: str, first: int, last: int, *types: int) -> None:
-    """Let a member acknowledge, and have that written down."""
+    """Acknowledge records and complete the state write."""
     transition = share.acknowledge(member, [AcknowledgementBatch(first, last, types)])
     share.settle(transition, ok=True)
     share.check_invariants()
@@ -57,23 +57,21 @@ def say(share: SharePartition, member: str, first: int, last: int, *types: int) 
 def refusal(
     share: SharePartition, member: str, first: int, last: int, *types: int
 ) -> ErrorCode:
-    """Return why a member may not acknowledge this."""
+    """Return the error code of an acknowledgement that must fail."""
     with pytest.raises(KafkaError) as caught:
         share.acknowledge(member, [AcknowledgementBatch(first, last, types)])
     share.check_invariants()
     return caught.value.code
 
 
-def test_a_record_goes_to_one_member() -> None:
-    """An acquired record is not given to another member, which gets the next records."""
+def test_record_is_acquired_by_only_one_member() -> None:
     share = SharePartition(0, limits=LIMITS)
     assert acquire(share, "a", (0, 4)) == [(0, 4, 1)]
     assert share.next_fetch_offset() == 5
     assert acquire(share, "b", (0, 4), (5, 6)) == [(5, 6, 1)]
 
 
-def test_the_last_batch_is_given_as_a_whole() -> None:
-    """A limit of records is exceeded up to the end of its batch in the log (KIP-932)."""
+def test_max_records_is_rounded_up_to_a_batch_boundary() -> None:
     share = SharePartition(0, limits=LIMITS)
     assert acquire(share, "a", (0, 4), (5, 9), (10, 14), records=6) == [(0, 9, 1)]
     assert share.next_fetch_offset() == 10
@@ -99,15 +97,13 @@ def test_aborted_records_are_archived_unless_a_member_holds_them() -> None:
     assert (share.start_offset, share.end_offset) == (8, 8)
 
 
-def test_new_records_come_in_pieces_of_whole_batches() -> None:
-    """More than batch_size records are divided where a batch begins."""
+def test_acquired_ranges_are_split_by_batch_size_at_batch_boundaries() -> None:
     share = SharePartition(0, limits=LIMITS)
     got = acquire(share, "a", (0, 1), (2, 3), (4, 5), size=2)
     assert got == [(0, 1, 1), (2, 3, 1), (4, 5, 1)]
 
 
-def test_accepted_records_move_the_start() -> None:
-    """The start follows what is done without a gap; end and start meet when all is."""
+def test_start_offset_advances_past_contiguous_acknowledged_records() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 4))
     acquire(share, "b", (5, 9))
@@ -128,8 +124,7 @@ def test_released_records_are_delivered_again_and_counted() -> None:
     assert acquire(share, "b", (0, 3)) == [(1, 2, 2)]
 
 
-def test_a_record_that_was_delivered_too_often_is_archived() -> None:
-    """The release of the last delivery that is allowed is the end of the record."""
+def test_record_is_archived_at_the_delivery_count_limit() -> None:
     share = SharePartition(0, limits=LIMITS)
     for count in (1, 2, 3):
         assert acquire(share, "a", (0, 0)) == [(0, 0, count)]
@@ -138,8 +133,7 @@ def test_a_record_that_was_delivered_too_often_is_archived() -> None:
     assert acquire(share, "a", (0, 0), at=0) == []
 
 
-def test_a_lock_ends() -> None:
-    """A record whose lock expires is released, and its holder cannot acknowledge it."""
+def test_expired_lock_releases_the_record() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
     assert share.expire(LOCK_MS - 1) == []
@@ -150,16 +144,14 @@ def test_a_lock_ends() -> None:
     assert refusal(share, "a", 0, 1, ACCEPT) is ErrorCode.INVALID_RECORD_STATE
 
 
-def test_the_lock_on_the_rest_of_a_batch_ends() -> None:
-    """The remaining locks of a batch expire even if part of it was acknowledged."""
+def test_locks_expire_on_the_unacknowledged_part_of_a_batch() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     say(share, "a", 0, 1, ACCEPT)
     assert share.expire(LOCK_MS) == [StateBatch(2, 2, 0, 1), StateBatch(3, 3, 0, 1)]
 
 
-def test_the_last_lock_that_ends_archives() -> None:
-    """A lock that ends counts as a delivery; at the limit the record is done."""
+def test_lock_expiry_at_the_delivery_limit_archives_the_record() -> None:
     share = SharePartition(0, limits=LIMITS)
     for round_ in range(3):
         acquire(share, "a", (0, 0), now_ms=round_ * LOCK_MS)
@@ -180,8 +172,7 @@ def test_the_records_of_a_session_that_ended_are_delivered_again() -> None:
     assert acquire(share, "b", (0, 3)) == [(2, 3, 2)]
 
 
-def test_what_is_being_written_is_nobodys() -> None:
-    """Between an acknowledgement and its write nobody gets the record, and no lock ends."""
+def test_record_is_unavailable_while_its_acknowledgement_is_being_written() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 0))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (RELEASE,))])
@@ -192,8 +183,7 @@ def test_what_is_being_written_is_nobodys() -> None:
     assert acquire(share, "b", (0, 0)) == [(0, 0, 2)]
 
 
-def test_a_write_that_fails_leaves_all_as_it_was() -> None:
-    """The member holds its records again, and its lock ends when it would have."""
+def test_failed_state_write_rolls_back_the_acknowledgement() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 1, (ACCEPT,))])
@@ -202,8 +192,7 @@ def test_a_write_that_fails_leaves_all_as_it_was() -> None:
     assert share.expire(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
 
 
-def test_an_acknowledgement_holds_as_a_whole_or_not_at_all() -> None:
-    """One batch that is not the member's takes the others with it."""
+def test_acknowledgement_of_several_batches_is_atomic() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
     acquire(share, "b", (2, 3))
@@ -223,26 +212,24 @@ def test_an_acknowledgement_holds_as_a_whole_or_not_at_all() -> None:
         (4, 5, (ACCEPT,), ErrorCode.INVALID_RECORD_STATE),
     ],
 )
-def test_what_a_member_does_not_hold_it_cannot_acknowledge(
+def test_acknowledgement_with_an_invalid_type_or_unowned_records_is_rejected(
     first: int, last: int, types: tuple[int, ...], code: ErrorCode
 ) -> None:
-    """A type that is none, records nobody has got, and those of others are refused."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     acquire(share, "b", (4, 5))
     assert refusal(share, "a", first, last, *types) is code
 
 
-def test_what_is_done_may_be_acknowledged_again() -> None:
-    """Below the start every acknowledgement is taken: its answer may have been lost."""
+def test_acknowledgement_below_the_start_offset_is_accepted() -> None:
+    """The member may be retrying after a lost response."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     say(share, "a", 0, 3, ACCEPT)
     say(share, "a", 0, 3, ACCEPT)
 
 
-def test_records_that_compaction_took_are_done() -> None:
-    """Offsets before the first batch that was read are not there, and never come."""
+def test_start_offset_skips_compacted_records() -> None:
     share = SharePartition(0, limits=LIMITS)
     assert acquire(share, "a", (4, 6), at=0) == [(4, 6, 1)]
     assert share.start_offset == 4
@@ -252,7 +239,7 @@ def test_records_that_compaction_took_are_done() -> None:
     assert share.start_offset == 6
 
 
-def test_the_log_start_takes_the_start_with_it() -> None:
+def test_start_offset_follows_the_log_start_offset() -> None:
     """Deleted records count as complete, and a member can still acknowledge their batch."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 9))
@@ -265,8 +252,7 @@ def test_the_log_start_takes_the_start_with_it() -> None:
     assert share.next_fetch_offset() == 30
 
 
-def test_a_new_leader_goes_on_with_what_was_written_down() -> None:
-    """Released records and those that were out come again; what is done does not."""
+def test_new_leader_redelivers_only_unfinished_records() -> None:
     batches = [StateBatch(3, 4, 2, 1), StateBatch(7, 8, 0, 1)]
     share = SharePartition(2, batches, LIMITS)
     share.check_invariants()
@@ -275,14 +261,12 @@ def test_a_new_leader_goes_on_with_what_was_written_down() -> None:
     assert got == [(2, 2, 1), (5, 6, 1), (7, 8, 2), (9, 9, 1)]
 
 
-def test_what_is_done_at_the_start_is_passed_over_when_loading() -> None:
-    """A new leader begins behind what was acknowledged from the start on."""
+def test_loading_skips_acknowledged_records_at_the_start_offset() -> None:
     share = SharePartition(2, [StateBatch(2, 4, 2, 1), StateBatch(5, 5, 0, 1)], LIMITS)
     assert share.start_offset == 5
 
 
-def test_only_so_many_records_are_out() -> None:
-    """At the limit of locks nothing new is given; what is released may be."""
+def test_max_record_locks_blocks_new_records_but_not_redelivery() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 19))
     assert not share.can_acquire
@@ -294,7 +278,7 @@ def test_only_so_many_records_are_out() -> None:
 # --- limits of single records ----------------------------------------------------------------
 
 
-def test_the_strict_mode_divides_a_batch() -> None:
+def test_record_limit_mode_splits_a_batch() -> None:
     """The rest of the batch is delivered next, for the first time (KIP-1206)."""
     share = SharePartition(0, limits=LIMITS)
     strict = AcquireMode.RECORD_LIMIT
@@ -304,8 +288,7 @@ def test_the_strict_mode_divides_a_batch() -> None:
     assert acquire(share, "a", (5, 9), records=9, mode=strict) == [(6, 9, 1)]
 
 
-def test_released_records_ignore_the_limit_unless_it_is_strict() -> None:
-    """All released records of a batch are delivered together."""
+def test_batch_optimized_redelivery_ignores_max_records() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 5))
     say(share, "a", 0, 5, *[RELEASE] * 6)
@@ -316,10 +299,10 @@ def test_released_records_ignore_the_limit_unless_it_is_strict() -> None:
     ("count", "got"),
     [(2, [(0, 7, 3)]), (5, [(0, 3, 6)]), (6, [(0, 1, 7)]), (8, [(0, 0, 9)]), (9, [(0, 0, 10)])],
 )
-def test_records_that_were_delivered_often_come_with_fewer_others(
+def test_high_delivery_count_reduces_the_records_per_fetch(
     count: int, got: list[tuple[int, int, int]]
 ) -> None:
-    """From half of the limit on half as many with each delivery, and one alone at the last."""
+    """From half the delivery limit on, each delivery halves the number of records."""
     limits = ShareLimits(delivery_count_limit=10)
     share = SharePartition(0, [StateBatch(0, 7, 0, count)], limits)
     assert acquire(share, "a", (0, 7), (8, 9)) == ([*got, (8, 9, 1)] if count < 5 else got)
@@ -336,7 +319,7 @@ def test_a_record_at_its_last_attempt_is_not_delivered_with_others() -> None:
 # --- renewed locks ---------------------------------------------------------------------------
 
 
-def test_a_renewed_lock_lasts_from_then_on() -> None:
+def test_renewal_restarts_the_lock_timeout() -> None:
     """Only for the records that the member names, and nothing is persisted (KIP-1222)."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
@@ -382,8 +365,7 @@ def test_a_rejected_record_is_archived_after_it_was_written_to_the_dead_letter_t
 
 
 @pytest.mark.parametrize("way", ["release", "lock", "session"])
-def test_the_last_delivery_ends_in_the_dead_letter_topic(way: str) -> None:
-    """However the member gives the record back."""
+def test_record_at_the_delivery_limit_goes_to_the_dead_letter_topic(way: str) -> None:
     share = SharePartition(0, [StateBatch(0, 0, 0, 1)], DEAD)
     acquire(share, "a", (0, 0))
     if way == "lock":
@@ -396,8 +378,7 @@ def test_the_last_delivery_ends_in_the_dead_letter_topic(way: str) -> None:
     assert dead[:4] == (0, 0, 2, DELIVERED_TOO_OFTEN)
 
 
-def test_a_rejection_that_was_not_persisted_writes_nothing() -> None:
-    """The member holds the record again."""
+def test_unpersisted_rejection_produces_no_dead_letter() -> None:
     share = SharePartition(0, limits=DEAD)
     acquire(share, "a", (0, 0))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (REJECT,))])
@@ -407,7 +388,7 @@ def test_a_rejection_that_was_not_persisted_writes_nothing() -> None:
 
 
 @pytest.mark.parametrize(("count", "reason"), [(1, REJECTED), (2, DELIVERED_TOO_OFTEN)])
-def test_a_new_leader_writes_the_dead_letters_of_the_former(count: int, reason: str) -> None:
+def test_new_leader_retries_pending_dead_letters(count: int, reason: str) -> None:
     """It cannot know whether the former leader wrote them."""
     stored = StateBatch(4, 5, int(RecordState.ARCHIVING), count)
     share = SharePartition(4, [stored], DEAD)

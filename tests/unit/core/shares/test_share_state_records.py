@@ -52,20 +52,20 @@ KAFKAS: list[tuple[ShareRecord, str, str | None]] = [
 
 
 @pytest.mark.parametrize(("record", "key", "value"), KAFKAS)
-def test_records_are_kafkas(record: ShareRecord, key: str, value: str | None) -> None:
-    """A log that Apache Kafka has written is read, and read there."""
+def test_record_encoding_matches_kafka(
+    record: ShareRecord, key: str, value: str | None
+) -> None:
     raw = bytes.fromhex(key), None if value is None else bytes.fromhex(value)
     assert encode_share_record(record) == raw
     assert decode_share_record(*raw) == record
 
 
-def test_another_kind_of_record_is_passed_over() -> None:
+def test_unknown_record_type_is_skipped() -> None:
     """A later release may write what is not known here."""
     assert decode_share_record(b"\0\x07", b"") is None
 
 
 @pytest.mark.parametrize("key", [None, b"\0", bytes.fromhex(SNAPSHOT_KEY)[:-1]])
-def test_what_is_no_record_is_a_bug(key: bytes | None) -> None:
-    """The broker has written the log by itself."""
+def test_malformed_record_raises_broker_bug(key: bytes | None) -> None:
     with pytest.raises(BrokerBug):
         decode_share_record(key, b"\0\0")

@@ -1,4 +1,4 @@
-"""States that are written down one after the other come to one list."""
+"""Merging the state batches of a share-partition."""
 
 from __future__ import annotations
 
@@ -30,10 +30,9 @@ def _by_offset(batches: list[StateBatch], start: int) -> dict[int, tuple[int, in
 
 
 @given(_batches, _batches, st.integers(-1, 10))
-def test_of_each_record_the_state_with_most_deliveries_holds(
+def test_combine_keeps_the_state_with_the_highest_delivery_count(
     so_far: list[StateBatch], later: list[StateBatch], start: int
 ) -> None:
-    """The combined batches give each offset the same state as the original batches do."""
     found = combine(so_far, later, start)
     want = _by_offset([*so_far, *later], start)
     got = {
@@ -45,17 +44,15 @@ def test_of_each_record_the_state_with_most_deliveries_holds(
 
 
 @given(_batches, st.integers(-1, 10))
-def test_combined_batches_are_apart_and_as_few_as_it_takes(
+def test_combined_batches_are_disjoint_and_fully_merged(
     batches: list[StateBatch], start: int
 ) -> None:
-    """They are in order, do not overlap, and no two neighbours could be one."""
     found = combine(batches, (), start)
     for left, right in pairwise(found):
         assert left.last < right.first
         assert left.last + 1 < right.first or left[2:] != right[2:]
 
 
-def test_what_lies_below_the_start_is_left_out() -> None:
-    """A batch across the start offset begins there; one below it is gone."""
+def test_combine_drops_offsets_below_the_start_offset() -> None:
     batches = [StateBatch(0, 3, 2, 1), StateBatch(4, 9, 0, 1)]
     assert combine(batches, (), 6) == (StateBatch(6, 9, 0, 1),)

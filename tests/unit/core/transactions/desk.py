@@ -61,7 +61,7 @@ class Desk:
         self.machine = self.load()
 
     def write_record(self, known: TransactionMetadata) -> None:
-        """Have something in the log, however it came there."""
+        """Write and commit the given transaction metadata."""
         self.do(Decision((TransactionRecord(ID, known),), None))
 
     def write(self, decision: Decision[T]) -> T:
@@ -84,7 +84,7 @@ class Desk:
         return answer
 
     def new_id(self) -> int:
-        """Return a producer id that nobody has."""
+        """Return an unused producer id."""
         self.next_id += 1
         return self.next_id
 
@@ -103,7 +103,7 @@ class Desk:
         return self.do(decision)
 
     def producer(self) -> ProducerIdentity:
-        """Initialize a producer that has nothing in its way."""
+        """Initialize a producer, which must succeed."""
         answer = self.init()
         assert answer.error is ErrorCode.NONE
         return answer.identity
@@ -133,12 +133,12 @@ class Desk:
     # --- what the coordinator's broker does ------------------------------------------------
 
     def owed(self) -> MarkersOwed:
-        """Return the one decision whose markers have come to be owed."""
+        """Return the only transaction whose markers are pending."""
         (owed,) = self.machine.take_owed()
         return owed
 
     def complete(self) -> MarkersOwed:
-        """Take all owed markers to be written."""
+        """Complete the pending transaction as if its markers were written."""
         owed = self.owed()
         self.do(self.machine.complete(owed, self.now))
         return owed
@@ -154,7 +154,7 @@ class Desk:
 
     @property
     def known(self) -> TransactionMetadata:
-        """What is known of the transactional id."""
+        """Return the metadata of the transactional id."""
         return self.machine.describe(ID)
 
 

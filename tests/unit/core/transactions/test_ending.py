@@ -1,4 +1,4 @@
-"""What EndTxn is answered, in every state and by both sets of rules."""
+"""EndTxn in every state, with transaction versions 0 and 2 (KIP-890)."""
 
 from __future__ import annotations
 
@@ -64,10 +64,9 @@ def ending(
         (S.COMPLETE_ABORT, INVALID, DONE),
     ],
 )
-def test_before_kip_890_the_state_says_what_a_request_means(
+def test_end_txn_result_depends_on_the_state_before_kip_890(
     state: TransactionState, commit: object, abort: object
 ) -> None:
-    """The same end again is answered, the other one refused."""
     assert ending(state, committed=True, version=0) == commit
     assert ending(state, committed=False, version=0) == abort
     for epoch in (EPOCH - 1, EPOCH + 1):
@@ -83,10 +82,9 @@ def test_before_kip_890_the_state_says_what_a_request_means(
         (S.COMPLETE_ABORT, (INVALID, ABORT), (INVALID, DONE)),
     ],
 )
-def test_with_kip_890_the_epoch_says_whether_a_request_is_new(
+def test_end_txn_with_the_previous_epoch_is_a_retry_under_kip_890(
     state: TransactionState, current: tuple[object, object], retry: tuple[object, object]
 ) -> None:
-    """The present epoch asks for the next end, the one before for the last one."""
     for committed, expected in zip((True, False), current, strict=True):
         assert ending(state, committed=committed, version=2) == expected
     for committed, expected in zip((True, False), retry, strict=True):
@@ -96,7 +94,7 @@ def test_with_kip_890_the_epoch_says_whether_a_request_is_new(
 
 
 @pytest.mark.parametrize("state", [S.PREPARE_COMMIT, S.PREPARE_ABORT])
-def test_with_kip_890_an_end_during_the_markers_must_be_retried(
+def test_end_txn_gets_concurrent_transactions_while_markers_are_pending(
     state: TransactionState,
 ) -> None:
     """EndTxn must be retried during the markers, even with the newly returned id and epoch."""
@@ -107,21 +105,20 @@ def test_with_kip_890_an_end_during_the_markers_must_be_retried(
 
 
 @pytest.mark.parametrize("version", [0, 2])
-def test_another_producer_id_is_not_this_ones(version: int) -> None:
-    """EndTxn with another producer id is refused with INVALID_PRODUCER_ID_MAPPING."""
+def test_end_txn_with_a_wrong_producer_id_gets_invalid_producer_id_mapping(
+    version: int,
+) -> None:
     assert ending(S.ONGOING, committed=True, version=version, producer_id=8) == MAPPING
 
 
-def test_what_is_asked_first_differs_between_the_rules() -> None:
-    """While a step is pending only the newer rules answer that before anything else."""
+def test_pending_transition_is_checked_first_only_under_kip_890() -> None:
     assert ending(S.ONGOING, committed=True, version=0, producer_id=8, pending=True) == MAPPING
     assert ending(S.ONGOING, committed=True, version=0, epoch=1, pending=True) == FENCED
     assert ending(S.ONGOING, committed=True, version=0, pending=True) == BUSY
     assert ending(S.ONGOING, committed=True, version=2, producer_id=8, pending=True) == BUSY
 
 
-def test_the_last_epoch_of_a_producer_id_needs_another_one() -> None:
-    """Only where each transaction has an epoch of its own."""
+def test_end_txn_at_the_last_epoch_needs_a_new_producer_id_under_kip_890() -> None:
     last = EPOCH_MAX - 1
     assert ending(S.ONGOING, committed=True, version=0, epoch=last, known_epoch=last) == COMMIT
     with pytest.raises(ProducerIdNeeded):

@@ -32,7 +32,7 @@ def take(
     pending: bool = False,
     version: int = 0,
 ) -> TransactionMetadata | ErrorCode:
-    """Return what is known then, or the refusal."""
+    """Run InitProducerId, and return the new metadata or the error code."""
     identity = None if expected is None else ProducerIdentity(*expected)
     command = InitProducerId("x", 2_000, identity)
     try:
@@ -61,8 +61,9 @@ def test_a_new_transactional_id_begins_at_epoch_0() -> None:
     "state",
     [TransactionState.EMPTY, TransactionState.COMPLETE_COMMIT, TransactionState.COMPLETE_ABORT],
 )
-def test_a_producer_that_begins_fences_the_one_before(state: TransactionState) -> None:
-    """It has the next epoch, and the one before cannot ask again."""
+def test_init_producer_id_bumps_the_epoch_to_fence_the_old_producer(
+    state: TransactionState,
+) -> None:
     after = take(replace(KNOWN, state=state, start_timestamp_ms=1))
     assert owner(after) == (7, 6, -1)
     assert after == replace(
@@ -75,20 +76,18 @@ def test_a_producer_that_begins_fences_the_one_before(state: TransactionState) -
     )
 
 
-def test_an_owner_that_names_its_epoch_goes_on_with_the_next() -> None:
-    """It may ask again, should the answer be lost (KIP-360)."""
+def test_init_with_the_current_epoch_bumps_it_and_a_retry_does_not() -> None:
+    """KIP-360."""
     assert owner(take(KNOWN, (7, 5))) == (7, 6, 5)
     assert owner(take(KNOWN, (7, 4))) == (7, 5, 4)
 
 
 @pytest.mark.parametrize("expected", [(7, 3), (7, 6), (8, 5)])
-def test_who_was_replaced_is_fenced(expected: tuple[int, int]) -> None:
-    """An older epoch, one that was never given, another producer id."""
+def test_init_with_a_wrong_producer_id_or_epoch_is_fenced(expected: tuple[int, int]) -> None:
     assert take(KNOWN, expected) is FENCED
 
 
-def test_a_producer_id_without_epochs_is_replaced() -> None:
-    """The epoch before the last is the last that a producer is given."""
+def test_epoch_exhaustion_allocates_a_new_producer_id() -> None:
     with pytest.raises(ProducerIdNeeded):
         take(EXHAUSTED)
     assert owner(take(EXHAUSTED, new_id=9)) == (9, 0, -1)
@@ -99,21 +98,20 @@ def test_a_producer_id_without_epochs_is_replaced() -> None:
     assert owner(take(after, (7, EPOCH_MAX - 1))) == (9, 0, EPOCH_MAX - 1)
 
 
-def test_a_lost_answer_with_the_last_epoch_is_given_again() -> None:
+def test_retried_init_at_the_last_epoch_returns_the_same_epoch() -> None:
     """Kafka fails there on an assertion of its own."""
     assert owner(take(EXHAUSTED, (7, EPOCH_MAX - 2))) == (7, EPOCH_MAX - 1, EPOCH_MAX - 2)
     assert take(EXHAUSTED, (7, 3)) is FENCED
 
 
-def test_nobody_is_given_the_fencing_epoch() -> None:
-    """The fencing epoch is refused even to the producer that had the epoch before it."""
+def test_max_epoch_is_never_given_to_a_producer() -> None:
+    """It is reserved for fencing."""
     fenced = replace(KNOWN, producer_epoch=EPOCH_MAX, last_producer_epoch=EPOCH_MAX - 1)
     assert take(fenced, (7, EPOCH_MAX - 1)) is FENCED
     assert owner(take(fenced, new_id=9)) == (9, 0, -1)
 
 
-def test_nothing_happens_before_markers_are_written() -> None:
-    """Neither while a step is on its way into the log."""
+def test_init_during_a_pending_transition_gets_concurrent_transactions() -> None:
     for state in PREPARED:
         for expected in (None, (7, 5), (8, 5)):
             answer = take(replace(KNOWN, state=state), expected)
@@ -123,8 +121,9 @@ def test_nothing_happens_before_markers_are_written() -> None:
 
 
 @pytest.mark.parametrize(("version", "last"), [(0, -1), (2, 5)])
-def test_a_transaction_that_goes_on_is_aborted_first(version: int, last: int) -> None:
-    """In an epoch that fences whoever began it; it is bumped once, by either rules."""
+def test_init_aborts_the_ongoing_transaction_with_one_epoch_bump(
+    version: int, last: int
+) -> None:
     after = take(replace(KNOWN, state=TransactionState.ONGOING), version=version)
     assert owner(after) == (7, 6, last)
     assert isinstance(after, TransactionMetadata)

@@ -1,4 +1,4 @@
-"""Whom to ask for markers, and what follows from the answers."""
+"""Routing WriteTxnMarkers requests and handling their errors."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from minikafka.core.transactions.marker_queue import MarkerOutcome, by_leader, o
 PARTITIONS = [TopicPartition("t", index) for index in range(5)]
 
 
-def test_each_leader_is_asked_once_for_all_its_partitions() -> None:
-    """Partitions without a leader wait, those that are gone are told apart."""
+def test_markers_are_grouped_by_partition_leader() -> None:
+    """Offline partitions wait, and deleted partitions are returned separately."""
     leaders = dict(zip(PARTITIONS, (2, 1, 2, NO_LEADER, None), strict=True))
     asked, gone = by_leader(PARTITIONS, leaders.__getitem__)
     assert list(asked.items()) == [
@@ -35,6 +35,7 @@ def test_each_leader_is_asked_once_for_all_its_partitions() -> None:
         (ErrorCode.TRANSACTION_COORDINATOR_FENCED, MarkerOutcome.FENCED),
     ],
 )
-def test_only_a_fenced_coordinator_gives_up(error: ErrorCode, outcome: MarkerOutcome) -> None:
-    """A marker that may not be there yet is asked for again."""
+def test_marker_write_is_retried_unless_fenced_or_unsupported(
+    error: ErrorCode, outcome: MarkerOutcome
+) -> None:
     assert outcome_of(error) is outcome

@@ -29,8 +29,7 @@ KAFKAS = {
 }
 
 
-def test_states_are_kafkas() -> None:
-    """Names for people, numbers in the log, and what may come before each."""
+def test_transaction_states_and_transitions_match_kafka() -> None:
     ours = {
         state.text: (int(state), {former.text for former in PREVIOUS[state]})
         for state in TransactionState
@@ -40,10 +39,9 @@ def test_states_are_kafkas() -> None:
 
 @pytest.mark.parametrize("state", list(TransactionState))
 @pytest.mark.parametrize("former", list(TransactionState))
-def test_only_what_the_table_has_is_a_transition(
+def test_invalid_state_transition_raises_broker_bug(
     former: TransactionState, state: TransactionState
 ) -> None:
-    """Any other is a bug of the broker, not of a client."""
     if former in PREVIOUS[state]:
         check_transition(former, state)
     else:
@@ -51,8 +49,7 @@ def test_only_what_the_table_has_is_a_transition(
             check_transition(former, state)
 
 
-def test_a_decision_is_followed_by_its_completion_alone() -> None:
-    """A prepared commit is never aborted, and a prepared abort is never committed."""
+def test_prepare_state_leads_only_to_its_complete_state() -> None:
     for decided, done in zip(
         PREPARED,
         (TransactionState.COMPLETE_COMMIT, TransactionState.COMPLETE_ABORT),

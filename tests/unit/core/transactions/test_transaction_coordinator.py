@@ -1,4 +1,4 @@
-"""What the transaction coordinator decides, and that a decision stays what it is."""
+"""The transaction coordinator: state transitions, failover and expiry."""
 
 from __future__ import annotations
 
@@ -22,8 +22,7 @@ S = TransactionState
 BUSY = ErrorCode.CONCURRENT_TRANSACTIONS
 
 
-def test_a_transaction_goes_from_its_producer_to_its_markers() -> None:
-    """Partitions are added, the end is decided, the markers are written, the next one begins."""
+def test_commit_goes_through_prepare_markers_and_complete() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P1)
@@ -54,8 +53,8 @@ def test_a_description_omits_partitions_that_have_their_marker() -> None:
     assert desk.known.topic_partitions == ()
 
 
-def test_with_kip_890_every_end_is_a_new_epoch() -> None:
-    """Markers are in it already, so what the former epoch sends late is refused."""
+def test_end_txn_bumps_the_epoch_under_kip_890() -> None:
+    """The markers carry the new epoch, so late requests with the old epoch are fenced."""
     desk = Desk(version=2)
     producer = desk.producer()
     desk.add(producer)
@@ -67,8 +66,7 @@ def test_with_kip_890_every_end_is_a_new_epoch() -> None:
     desk.add(after)
 
 
-def test_who_looks_on_hears_of_an_end_that_is_decided() -> None:
-    """The observer sees a new decision, but no repeated or refused EndTxn."""
+def test_observer_sees_only_the_first_accepted_end_txn() -> None:
     heard: list[bool] = []
     desk = Desk(version=2)
     desk.machine.on_command = lambda command: heard.append(command.committed)
@@ -81,7 +79,7 @@ def test_who_looks_on_hears_of_an_end_that_is_decided() -> None:
     assert heard == [True]
 
 
-def test_an_abort_of_nothing_is_a_new_epoch_and_no_markers() -> None:
+def test_abort_of_an_empty_transaction_bumps_the_epoch_without_markers() -> None:
     """A producer that does not know what has arrived aborts to be sure (KIP-890)."""
     desk = Desk(version=2)
     producer = desk.producer()
@@ -90,8 +88,7 @@ def test_an_abort_of_nothing_is_a_new_epoch_and_no_markers() -> None:
     assert desk.known.state is S.COMPLETE_ABORT
 
 
-def test_a_producer_goes_on_under_another_id_when_its_epochs_end() -> None:
-    """It hears of that with the end; the coordinator follows once the markers are written."""
+def test_epoch_exhaustion_rotates_the_producer_id_across_failovers() -> None:
     desk = Desk(version=2)
     producer_id = desk.producer().producer_id
     last = ProducerIdentity(producer_id, EPOCH_MAX - 1)
@@ -108,7 +105,7 @@ def test_a_producer_goes_on_under_another_id_when_its_epochs_end() -> None:
 
 
 def test_an_ongoing_transaction_of_the_former_producer_is_aborted_first() -> None:
-    """The one that asks is told to ask again, until the markers are written."""
+    """InitProducerId gets CONCURRENT_TRANSACTIONS until the markers are written."""
     desk = Desk()
     zombie = desk.producer()
     desk.add(zombie)
@@ -123,8 +120,9 @@ def test_an_ongoing_transaction_of_the_former_producer_is_aborted_first() -> Non
 
 @pytest.mark.parametrize("committed", [True, False])
 @pytest.mark.parametrize("version", [0, 2])
-def test_a_decision_outlives_its_coordinator(version: int, committed: bool) -> None:
-    """Each new coordinator completes the logged decision unchanged, however many fail over."""
+def test_prepared_transaction_is_completed_after_failover(
+    version: int, committed: bool
+) -> None:
     desk = Desk(version)
     producer = desk.producer()
     desk.add(producer, P0, P1)
@@ -141,8 +139,7 @@ def test_a_decision_outlives_its_coordinator(version: int, committed: bool) -> N
     assert desk.machine.take_owed() == ()
 
 
-def test_every_prefix_of_a_log_can_be_gone_on_with() -> None:
-    """A coordinator that reads up to a decision owes it, and up to anything else nothing."""
+def test_loading_resumes_markers_only_after_a_prepare_record() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P0)
@@ -155,7 +152,7 @@ def test_every_prefix_of_a_log_can_be_gone_on_with() -> None:
     assert owing == [False, False, False, True, False, False, True, False]
 
 
-def test_nothing_is_owed_for_what_is_not_committed() -> None:
+def test_markers_wait_until_the_prepare_record_is_committed() -> None:
     """A decision that another leader may never have seen must not reach a partition."""
     desk = Desk()
     producer = desk.producer()
@@ -167,8 +164,7 @@ def test_nothing_is_owed_for_what_is_not_committed() -> None:
     assert len(desk.machine.take_owed()) == 1
 
 
-def test_a_decision_that_took_too_long_is_still_carried_out() -> None:
-    """The producer is told that nobody knows; the log has it, and decides."""
+def test_prepare_record_committed_after_its_timeout_still_gets_markers() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)
@@ -181,8 +177,7 @@ def test_a_decision_that_took_too_long_is_still_carried_out() -> None:
     assert desk.owed().committed
 
 
-def test_what_the_log_did_not_take_has_not_happened() -> None:
-    """The step may be tried again."""
+def test_failed_prepare_write_leaves_the_transaction_ongoing() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)
@@ -193,8 +188,7 @@ def test_what_the_log_did_not_take_has_not_happened() -> None:
     assert desk.known.state is S.PREPARE_ABORT
 
 
-def test_a_transactional_id_takes_one_step_at_a_time() -> None:
-    """Until it is committed, everything else is told to wait; other ids are not."""
+def test_pending_transition_blocks_only_its_own_transactional_id() -> None:
     desk = Desk()
     producer = desk.producer()
     decision = desk.machine.add_partitions(AddPartitions(ID, producer, (P0,)), desk.now)
@@ -209,7 +203,7 @@ def test_a_transactional_id_takes_one_step_at_a_time() -> None:
 
 
 def test_the_next_transaction_waits_for_the_markers_of_the_last() -> None:
-    """Every request with the new epoch is told to retry, and none is fenced (KIP-890)."""
+    """Requests with the new epoch get a retriable error and are not fenced (KIP-890)."""
     desk = Desk(version=2)
     producer = desk.producer()
     desk.add(producer)
@@ -222,8 +216,7 @@ def test_the_next_transaction_waits_for_the_markers_of_the_last() -> None:
     assert desk.end(after, committed=False).epoch == after.epoch + 1
 
 
-def test_added_twice_is_added_once() -> None:
-    """A request sent again writes nothing."""
+def test_adding_a_partition_again_writes_no_record() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P0)
@@ -232,8 +225,7 @@ def test_added_twice_is_added_once() -> None:
     assert len(desk.log) == length
 
 
-def test_adding_is_for_the_owner_and_not_while_markers_are_owed() -> None:
-    """Each refusal of AddPartitionsToTxn."""
+def test_add_partitions_validates_producer_and_transaction_state() -> None:
     desk = Desk()
     producer = desk.producer()
     stranger = ProducerIdentity(9, 0)
@@ -255,8 +247,7 @@ def test_adding_is_for_the_owner_and_not_while_markers_are_owed() -> None:
     assert refusal(lambda: desk.add(producer)) is BUSY
 
 
-def test_verification_says_what_is_part_of_the_transaction() -> None:
-    """Verification reports each partition's membership and adds no partition (KIP-890)."""
+def test_verification_reports_partitions_missing_from_the_transaction() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P0)
@@ -275,8 +266,7 @@ def test_verification_says_what_is_part_of_the_transaction() -> None:
 
 
 @pytest.mark.parametrize("timeout_ms", [0, -1, 900_001])
-def test_a_timeout_that_brokers_do_not_grant_is_refused(timeout_ms: int) -> None:
-    """transaction.max.timeout.ms, and something at all."""
+def test_transaction_timeout_out_of_range_is_rejected(timeout_ms: int) -> None:
     assert (
         refusal(lambda: Desk().init(timeout_ms=timeout_ms))
         is ErrorCode.INVALID_TRANSACTION_TIMEOUT
@@ -284,8 +274,8 @@ def test_a_timeout_that_brokers_do_not_grant_is_refused(timeout_ms: int) -> None
 
 
 @pytest.mark.parametrize("version", [0, 2])
-def test_a_transaction_that_takes_too_long_is_aborted(version: int) -> None:
-    """In an epoch more, so that its producer is fenced; at the next look."""
+def test_timed_out_transaction_is_aborted(version: int) -> None:
+    """The next expiry check aborts it and bumps the epoch, which fences the producer."""
     desk = Desk(version)
     producer = desk.init(timeout_ms=100).identity
     desk.add(producer)
@@ -299,8 +289,7 @@ def test_a_transaction_that_takes_too_long_is_aborted(version: int) -> None:
     assert desk.tick(100) == 0
 
 
-def test_an_abort_that_the_log_refuses_waits_for_the_next_look() -> None:
-    """It is not offered again and again."""
+def test_failed_timeout_abort_is_retried_at_the_next_check() -> None:
     desk = Desk()
     desk.add(desk.init(timeout_ms=100).identity)
     desk.now_ms = 200
@@ -311,8 +300,7 @@ def test_an_abort_that_the_log_refuses_waits_for_the_next_look() -> None:
     assert desk.tick(10) == 1
 
 
-def test_an_id_that_nobody_uses_is_forgotten() -> None:
-    """With a tombstone, after transactional.id.expiration.ms; its producer is unknown then."""
+def test_idle_transactional_id_expires() -> None:
     desk = Desk()
     producer = desk.producer()
     assert desk.tick(999) == 0
@@ -323,8 +311,7 @@ def test_an_id_that_nobody_uses_is_forgotten() -> None:
     assert desk.producer().epoch == 0
 
 
-def test_an_id_in_use_is_not_forgotten() -> None:
-    """Neither while a transaction goes on nor while markers are owed."""
+def test_transactional_id_does_not_expire_during_a_transaction() -> None:
     desk = Desk()
     desk.add(desk.producer())
     assert desk.tick(5_000) == 0
@@ -334,8 +321,7 @@ def test_an_id_in_use_is_not_forgotten() -> None:
     assert desk.tick(5_000) == 1
 
 
-def test_many_ids_are_forgotten_in_several_batches() -> None:
-    """Of bounded size, with a pause between them."""
+def test_many_transactional_ids_expire_in_several_batches() -> None:
     desk = Desk()
     for number in range(150):
         desk.do(
@@ -348,8 +334,7 @@ def test_many_ids_are_forgotten_in_several_batches() -> None:
     assert desk.tick(100) == 0
 
 
-def test_completing_twice_is_completing_once() -> None:
-    """A repeated completion writes nothing, even during the next transaction."""
+def test_repeated_completion_writes_no_record() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)
@@ -362,8 +347,7 @@ def test_completing_twice_is_completing_once() -> None:
     assert len(desk.log) == length + 1
 
 
-def test_lists_are_filtered_by_producer_state_and_duration() -> None:
-    """All together, as in ListTransactions (KIP-664, KIP-994)."""
+def test_list_transactions_filters_by_producer_state_and_duration() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)
@@ -382,8 +366,7 @@ def test_lists_are_filtered_by_producer_state_and_duration() -> None:
     assert listed(states=()) == 0
 
 
-def test_what_is_not_known_is_not_described() -> None:
-    """TRANSACTIONAL_ID_NOT_FOUND, or no request at all."""
+def test_describing_an_unknown_or_empty_transactional_id_fails() -> None:
     machine = Desk().machine
     assert refusal(lambda: machine.describe("x")) is ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
     assert refusal(lambda: machine.describe("")) is ErrorCode.INVALID_REQUEST

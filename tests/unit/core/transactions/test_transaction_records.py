@@ -57,16 +57,16 @@ KAFKAS = [
 
 
 @pytest.mark.parametrize(("version", "known", "value"), KAFKAS)
-def test_records_are_kafkas(version: int, known: TransactionMetadata, value: str) -> None:
-    """A log that Apache Kafka has written is read, and read there."""
+def test_record_encoding_matches_kafka(
+    version: int, known: TransactionMetadata, value: str
+) -> None:
     record = TransactionRecord("my-id", known)
     raw = bytes.fromhex(KEY), bytes.fromhex(value)
     assert encode_transaction(record, version) == raw
     assert decode_transaction(*raw) == record
 
 
-def test_several_topics_are_written_one_after_another() -> None:
-    """Each with its partitions, in the order of names."""
+def test_record_with_several_topics_round_trips() -> None:
     partitions = tuple(TopicPartition(topic, index) for topic in "ab" for index in (0, 5))
     record = TransactionRecord("x", replace(ONGOING, topic_partitions=partitions))
     for version in (0, 1):
@@ -80,14 +80,13 @@ def test_the_previous_producer_id_is_stored_even_if_it_is_the_same() -> None:
     assert encode_transaction(record, 1)[1] == bytes.fromhex(value)
 
 
-def test_a_forgotten_id_has_no_value() -> None:
-    """A tombstone, for compaction and for whoever reads the log."""
+def test_expired_transactional_id_is_encoded_as_a_tombstone() -> None:
     record = TransactionRecord("my-id", None)
     assert encode_transaction(record, 1) == (bytes.fromhex(KEY), None)
     assert decode_transaction(bytes.fromhex(KEY), None) == record
 
 
-def test_another_kind_of_key_is_passed_over() -> None:
+def test_unknown_key_version_is_skipped() -> None:
     """A later release may write what is not known here."""
     assert decode_transaction(b"\0\x01", b"") is None
 
@@ -96,7 +95,6 @@ def test_another_kind_of_key_is_passed_over() -> None:
     ("key", "value"),
     [(None, ""), ("00", ""), (KEY[:-2], ""), (KEY, "0002"), (KEY, "0000" + HEAD + "09")],
 )
-def test_what_is_no_record_is_a_bug(key: str | None, value: str) -> None:
-    """The broker has written the log by itself."""
+def test_malformed_record_raises_broker_bug(key: str | None, value: str) -> None:
     with pytest.raises(BrokerBug):
         decode_transaction(None if key is None else bytes.fromhex(key), bytes.fromhex(value))

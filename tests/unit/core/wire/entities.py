@@ -1,4 +1,4 @@
-"""Arbitrary messages of any API and version, and the schema library as the judge of bytes."""
+"""Random messages of any API and version, with kio as the reference codec."""
 
 from __future__ import annotations
 

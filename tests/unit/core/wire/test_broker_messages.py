@@ -21,8 +21,7 @@ SHAPE = {
 }
 
 
-def test_message_reads_like_its_entity_after_the_wire() -> None:
-    """A handler cannot distinguish a message in memory from a decoded one."""
+def test_in_memory_broker_message_matches_the_decoded_message() -> None:
     message = build_response(ApiKey.VOTE, 2, SHAPE)
     (buffer,) = encode_response(ApiKey.VOTE, 2, 7, message)
     _, decoded = decode_response(ApiKey.VOTE, 2, memoryview(buffer)[4:])
@@ -37,24 +36,22 @@ def test_message_reads_like_its_entity_after_the_wire() -> None:
     assert repr(message) == repr(decoded)
 
 
-def test_attribute_that_the_shape_lacks_is_the_entitys() -> None:
-    """The schema has the default; a name that it lacks is no attribute."""
+def test_omitted_field_reads_as_the_schema_default() -> None:
     message = build_response(ApiKey.VOTE, 2, SHAPE)
     assert message.node_endpoints == ()
     with pytest.raises(AttributeError):
         _ = message.pre_vote
 
 
-def test_no_id_is_none() -> None:
-    """ZERO_ID stands for no id, as in every shape."""
+def test_zero_uuid_reads_as_none() -> None:
     for incarnation_id, want in ((ZERO_ID, None), (UUID(int=7), UUID(int=7))):
         shape = {"broker_id": 1, "incarnation_id": incarnation_id}
         assert build_request(ApiKey.BROKER_REGISTRATION, 4, shape).incarnation_id == want
 
 
 @pytest.mark.realtime
-def test_cluster_starts_without_schemas() -> None:
-    """Loading them takes a sixth of the start."""
+def test_cluster_starts_without_importing_kio() -> None:
+    """Loading kio's schemas takes a sixth of the start-up time."""
     code = (
         "import asyncio, sys\n"
         "from minikafka import AsyncCluster\n"

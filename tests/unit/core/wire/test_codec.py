@@ -54,11 +54,8 @@ def one_frame(buffers: list[bytes | bytearray | memoryview]) -> memoryview:
 
 
 @EVERY_API
-def test_request_survives_the_wire(api_key: int) -> None:
-    """A request, with its header, is the schema library's bytes, and is read back as it was.
-
-    No proper prefix of it passes for one.
-    """
+def test_request_matches_kio_and_round_trips(api_key: int) -> None:
+    """A truncated request must raise FrameError."""
     for version in served(api_key):
         for chance in examples("request", api_key, version):
             entity = entity_of(chance, request_class(api_key, version))
@@ -87,8 +84,7 @@ def sent_response(chance: random.Random, api_key: int, version: int) -> Any:
 
 @EVERY_API
 @pytest.mark.slow
-def test_response_survives_the_wire(api_key: int) -> None:
-    """A response, with its header, is the schema library's bytes, and is read back as it was."""
+def test_response_matches_kio_and_round_trips(api_key: int) -> None:
     for version in served(api_key):
         for chance in examples("response", api_key, version):
             entity = sent_response(chance, api_key, version)
@@ -107,7 +103,7 @@ def test_api_versions_response_has_header_v0() -> None:
 
 
 def test_header_of_an_unserved_version_is_still_read() -> None:
-    """ApiVersions in a version of the future needs its correlation id answered."""
+    """The error response to a newer ApiVersions request needs the correlation id."""
     header = decode_header(frame_of(b"\0\x12\0\x7f\0\0\0\x05\0\2me\0rest"))
     assert astuple(header) == (18, 127, 5, "me", 13)
 
@@ -120,14 +116,23 @@ def test_client_id_may_be_any_bytes() -> None:
 
 @pytest.mark.parametrize("api_key", [-1, 4, 5, 1000])
 def test_unknown_api_key_is_refused(api_key: int) -> None:
-    """An API outside the table cannot even be parsed: nobody knows its header's version."""
+    """The header version of an unknown API is unknown, so its header cannot be parsed."""
     head = api_key.to_bytes(2, "big", signed=True) + b"\0\0\0\0\0\x05\xff\xff\0"
     with pytest.raises(UnsupportedVersion):
         decode_header(frame_of(head))
 
 
 @pytest.mark.parametrize(
-    ("api_key", "version"), [(0, -1), (0, 14), (1, 19), (3, 14), (3, -1), (18, 6), (1000, 0)]
+    ("api_key", "version"),
+    [
+        (ApiKey.PRODUCE, -1),
+        (ApiKey.PRODUCE, 14),
+        (ApiKey.FETCH, 19),
+        (ApiKey.METADATA, 14),
+        (ApiKey.METADATA, -1),
+        (ApiKey.API_VERSIONS, 6),
+        (1000, 0),
+    ],
 )
 def test_unserved_version_is_refused(api_key: int, version: int) -> None:
     """No release of Kafka has these versions."""
@@ -137,7 +142,7 @@ def test_unserved_version_is_refused(api_key: int, version: int) -> None:
         decode_response(api_key, version, frame_of(b"\0" * 100))
 
 
-def test_bytes_behind_a_request_are_ignored() -> None:
+def test_trailing_bytes_after_a_request_are_ignored() -> None:
     """Apache Kafka 4.1 reads what it knows and does not look at the rest of the frame."""
     request = build_request(*METADATA_12, {"topics": None})
     frame = one_frame(encode_request(*METADATA_12, 1, None, request))
@@ -147,8 +152,7 @@ def test_bytes_behind_a_request_are_ignored() -> None:
 
 
 @pytest.mark.parametrize("version", range(3, 14))
-def test_records_cut_short_are_malformed(version: int) -> None:
-    """A span of records that reaches past its frame is no records."""
+def test_truncated_records_field_raises_frame_error(version: int) -> None:
     partitions = [ProducePartition(0, memoryview(b"one batch"))]
     request = ProduceRequest(None, 1, 9, [ProduceTopic("topic", ZERO_ID, partitions)])
     frame = one_frame(encode_request(ApiKey.PRODUCE, version, 1, None, request))
@@ -164,7 +168,6 @@ def test_records_cut_short_are_malformed(version: int) -> None:
 
 @EVERY_API
 def test_arbitrary_bytes_raise_only_frame_error(api_key: int) -> None:
-    """Whatever comes in, a message comes out or FrameError."""
     for chance in examples("bytes", api_key, share=1):
         version = chance.choice(served(api_key))
         body = binary(chance, 120)
@@ -198,7 +201,6 @@ def test_mutated_messages_raise_only_frame_error(api_key: int) -> None:
 @example(frame=b"\0\x12\0\3\0\0\0\5\x7f\xff\0")
 @example(frame=b"\0\x12\0\3\0\0\0\5\xff\xff\xff\xff\xff\xff\xff\xff\xff")
 def test_arbitrary_header_raises_only_frame_error(frame: bytes) -> None:
-    """Whatever a connection begins with, a header comes out or FrameError."""
     with contextlib.suppress(FrameError):
         decode_header(frame_of(frame))
 
@@ -229,8 +231,7 @@ def little_memory() -> Iterator[None]:
 
 @pytest.mark.usefixtures("little_memory")
 @EVERY_API
-def test_claimed_lengths_reserve_no_memory(api_key: int) -> None:
-    """A frame of ten bytes that claims two thousand million elements is refused, cheaply."""
+def test_huge_length_prefix_does_not_allocate_memory(api_key: int) -> None:
     for version in served(api_key):
         body = written(build_request(api_key, version, {}))
         for position in range(len(body) + 1):

@@ -1,4 +1,4 @@
-"""Fetch requests by hand equal the schema library, byte for byte, at every version."""
+"""The hand-written Fetch request codec matches kio at every version."""
 
 from __future__ import annotations
 
@@ -16,8 +16,7 @@ VERSIONS = range(SERVED[ApiKey.FETCH].min, SERVED[ApiKey.FETCH].max + 1)
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_fetch_request_equals_schema(version: int) -> None:
-    """Any request decodes to the same fields and encodes to the same bytes."""
+def test_fetch_request_codec_matches_kio(version: int) -> None:
     for chance in examples("fetch_request", version):
         entity = entity_of(chance, request_class(ApiKey.FETCH, version))
         body = written(entity)

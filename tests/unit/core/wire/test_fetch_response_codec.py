@@ -1,4 +1,4 @@
-"""Fetch responses by hand equal the schema library, byte for byte, at every version."""
+"""The hand-written Fetch response codec matches kio at every version."""
 
 from __future__ import annotations
 
@@ -28,8 +28,7 @@ class StoredBatch:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_fetch_response_equals_schema(version: int) -> None:
-    """Any response decodes to the same fields; any without null records encodes to the same bytes."""
+def test_fetch_response_codec_matches_kio(version: int) -> None:
     for chance in examples("fetch_response", version):
         entity = entity_of(chance, response_class(ApiKey.FETCH, version))
         body = written(entity)
@@ -53,8 +52,7 @@ def response_with(*batches: bytes) -> tuple[FetchResponse, list[memoryview]]:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_stored_batches_are_sent_as_they_are(version: int) -> None:
-    """The views of the batches are among the buffers themselves, in order."""
+def test_stored_batches_are_sent_without_copying(version: int) -> None:
     response, views = response_with(b"first" * 40, b"second")
     sent = encode_fetch_response(version, response)
     at = next(place for place, buffer in enumerate(sent) if buffer is views[0])
@@ -62,8 +60,7 @@ def test_stored_batches_are_sent_as_they_are(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_batches_arrive_as_one_span_of_records(version: int) -> None:
-    """The decoded records are the bytes of all batches, concatenated."""
+def test_decoded_records_are_the_concatenated_batches(version: int) -> None:
     response, _ = response_with(b"first" * 40, b"second")
     body = b"".join(encode_fetch_response(version, response))
     received, end = decode_fetch_response(version, frame_of(body), 0)
@@ -73,7 +70,7 @@ def test_batches_arrive_as_one_span_of_records(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_no_batches_are_empty_records_not_null(version: int) -> None:
+def test_partition_without_batches_has_empty_rather_than_null_records(version: int) -> None:
     """Kafka sends empty records where there is nothing; some clients fail on null."""
     response, _ = response_with()
     body = b"".join(encode_fetch_response(version, response))

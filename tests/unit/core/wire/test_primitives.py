@@ -40,21 +40,18 @@ def test_varint_is_seven_bits_a_byte_lowest_first(value: int, encoded: bytes) ->
 
 
 @given(st.integers(0, 2**31 - 1))
-def test_varint_is_read_back(value: int) -> None:
-    """All values that a length can have survive."""
+def test_varint_round_trips(value: int) -> None:
     assert read_uvarint(frame_of(uvarint(value)), 0)[0] == value
 
 
 @pytest.mark.parametrize("encoded", [b"\xff\xff\xff\xff\x08", b"\x80" * 5 + b"\1", b"\xff" * 9])
 def test_varint_above_31_bits_is_refused(encoded: bytes) -> None:
-    """A longer one cannot be a length, and must not run on for ever."""
     with pytest.raises(FrameError):
         read_uvarint(frame_of(encoded), 0)
 
 
 @pytest.mark.parametrize("text", ["", "topic", "é" * 100, None])
-def test_nullable_strings_are_read_back(text: str | None) -> None:
-    """In both forms, null apart from empty."""
+def test_nullable_strings_round_trip(text: str | None) -> None:
     compact, legacy = compact_bytes(text), legacy_string(text)
     assert read_nullable_compact_string(frame_of(compact), 0) == (text, len(compact))
     assert read_nullable_legacy_string(frame_of(legacy), 0) == (text, len(legacy))
@@ -68,14 +65,13 @@ def test_nullable_strings_are_read_back(text: str | None) -> None:
         (read_legacy_string, b"\x80\0"),
     ],
 )
-def test_null_string_is_refused_where_one_must_be(read, encoded) -> None:  # type: ignore[no-untyped-def]
+def test_null_is_rejected_for_a_non_nullable_string(read, encoded) -> None:  # type: ignore[no-untyped-def]
     """Any negative length is null, as Kafka reads it."""
     with pytest.raises(FrameError, match="null"):
         read(frame_of(encoded), 0)
 
 
-def test_zero_id_is_read_as_such() -> None:
-    """All zeros is an id like others here; what it means is the caller's business."""
+def test_all_zero_uuid_decodes_to_zero_id() -> None:
     assert read_uuid(frame_of(bytes(16)), 0) == (ZERO_ID, 16)
 
 

@@ -1,4 +1,4 @@
-"""Produce by hand equals the schema library, byte for byte, at every version."""
+"""The hand-written Produce codec matches kio at every version."""
 
 from __future__ import annotations
 
@@ -34,8 +34,7 @@ def joined(buffers: list[Buffer]) -> bytes:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_produce_request_equals_schema(version: int) -> None:
-    """Any request decodes to the same fields and encodes to the same bytes."""
+def test_produce_request_codec_matches_kio(version: int) -> None:
     for chance in examples("produce_request", version):
         entity = entity_of(chance, request_class(ApiKey.PRODUCE, version))
         body = written(entity)
@@ -45,8 +44,7 @@ def test_produce_request_equals_schema(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_produce_response_equals_schema(version: int) -> None:
-    """Any response decodes to the same fields and encodes to the same bytes."""
+def test_produce_response_codec_matches_kio(version: int) -> None:
     for chance in examples("produce_response", version):
         entity = entity_of(chance, response_class(ApiKey.PRODUCE, version))
         body = written(entity)

@@ -22,7 +22,7 @@ EVERY_RELEASE = pytest.mark.parametrize("name", RELEASES)
         (" 4.4 ", "4.4"),
     ],
 )
-def test_release_has_its_name_in_several_forms(given: str | float, name: str) -> None:
+def test_release_name_is_normalized(given: str | float, name: str) -> None:
     """Patch releases have the same APIs."""
     assert release_name(given) == name
 
@@ -30,8 +30,7 @@ def test_release_has_its_name_in_several_forms(given: str | float, name: str) ->
 @pytest.mark.parametrize(
     "given", ["5.0", "3.10", "4", "", "latest", 4, 2.7, True, "3.9-rc1", "3.9\n4.0"]
 )
-def test_error_lists_the_releases(given: str | float) -> None:
-    """A user sees what can be emulated."""
+def test_unsupported_release_error_lists_the_supported_ones(given: str | float) -> None:
     with pytest.raises(
         ValueError, match=r"^version must be 2\.8, 3\.0, .* or 4\.4, not "
     ) as raised:
@@ -45,8 +44,7 @@ def test_newest_release_is_the_default() -> None:
 
 
 @EVERY_RELEASE
-def test_listed_versions_are_those_of_kafka(name: str) -> None:
-    """Nothing is missing: a client finds each version that the real broker has."""
+def test_advertised_api_versions_match_each_kafka_release(name: str) -> None:
     release = get_release(name)
     listed = {key: (lowest, highest) for key, lowest, highest in release.listed}
     assert listed == release.in_kafka
@@ -61,26 +59,29 @@ def test_clients_cannot_use_the_apis_of_brokers(name: str) -> None:
 
 
 @EVERY_RELEASE
-def test_produce_is_listed_from_0(name: str) -> None:
+def test_produce_is_advertised_from_version_0(name: str) -> None:
     """librdkafka before 2.11 does not compress if the lowest version is not 0 (KAFKA-18659)."""
-    assert {key: lowest for key, lowest, _ in get_release(name).listed}[0] == 0
+    assert {key: lowest for key, lowest, _ in get_release(name).listed}[ApiKey.PRODUCE] == 0
 
 
 def test_later_releases_reject_the_oldest_produce_versions() -> None:
     """They list versions 0 to 2 only for librdkafka."""
-    assert 2 not in get_release("4.0").served[0]
-    assert 3 in get_release("4.0").served[0]
+    assert 2 not in get_release("4.0").served[ApiKey.PRODUCE]
+    assert 3 in get_release("4.0").served[ApiKey.PRODUCE]
 
 
 def test_release_does_not_serve_later_versions() -> None:
     """A client that ignores ApiVersions loses its connection, as with the real broker."""
     old, new = get_release("3.9").served, get_release("4.4").served
-    assert (11 in old[0], 12 in old[0], 13 in new[0]) == (True, False, True)
+    assert (
+        11 in old[ApiKey.PRODUCE],
+        12 in old[ApiKey.PRODUCE],
+        13 in new[ApiKey.PRODUCE],
+    ) == (True, False, True)
     assert (ApiKey.SHARE_FETCH in old, ApiKey.SHARE_FETCH in new) == (False, True)
 
 
-def test_features_of_a_new_cluster() -> None:
-    """Transactions with an epoch each, and the consumer protocol, came with 4.0."""
+def test_initial_feature_levels_depend_on_the_release() -> None:
     levels = {
         name: {key: each.initial for key, each in get_release(name).features.items()}
         for name in RELEASES

@@ -19,7 +19,9 @@ from minikafka.core.wire.versions import ApiKey
 
 
 @pytest.mark.parametrize("load", [request_class, response_class])
-@pytest.mark.parametrize(("api_key", "version"), [(3, 99), (999, 0), (0, 14)])
+@pytest.mark.parametrize(
+    ("api_key", "version"), [(ApiKey.METADATA, 99), (999, 0), (ApiKey.PRODUCE, 14)]
+)
 def test_missing_schema_is_an_unsupported_version(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
     """No error of the schema library itself leaves this module."""
     with pytest.raises(UnsupportedVersion):
@@ -35,8 +37,7 @@ def test_fields_are_described_in_wire_order() -> None:
     assert (cluster_id.name, cluster_id.tag, cluster_id.nullable) == ("cluster_id", 0, True)
 
 
-def test_nullable_array_of_structs_is_both() -> None:
-    """An array may be null while its elements may not."""
+def test_schema_field_describes_a_nullable_array_of_structs() -> None:
     topics = schema_fields(request_class(ApiKey.METADATA, 12))[0]
     assert (topics.is_array, topics.nullable, topics.kafka_type) == (True, True, None)
     assert field_names(topics.struct) == {"topic_id", "name"}

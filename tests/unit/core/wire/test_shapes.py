@@ -1,4 +1,4 @@
-"""One shape for all versions."""
+"""Building messages of any version from a shape: a dict of field values."""
 
 from __future__ import annotations
 
@@ -80,8 +80,7 @@ def sample(kafka_type: str | None) -> Any:
 
 @EVERY_API
 @pytest.mark.slow
-def test_fullest_shape_builds_at_every_version(api_key: int) -> None:
-    """A shape with all fields of all versions is accepted by each, and survives encoding."""
+def test_message_with_all_fields_builds_at_every_version(api_key: int) -> None:
     versions = range(SERVED[api_key].min, SERVED[api_key].max + 1)
     for load, build in ((request_class, build_request), (response_class, build_response)):
         shape = full_shape([load(api_key, version) for version in versions])
@@ -94,8 +93,7 @@ def test_fullest_shape_builds_at_every_version(api_key: int) -> None:
 
 @EVERY_API
 @pytest.mark.slow
-def test_empty_shape_builds_at_every_version(api_key: int) -> None:
-    """Fields that a shape omits are filled in, so that the message can be encoded."""
+def test_message_without_fields_builds_at_every_version(api_key: int) -> None:
     for version in served(api_key):
         request = build_request(api_key, version, {})
         response = build_response(api_key, version, {})
@@ -108,8 +106,7 @@ def test_empty_shape_builds_at_every_version(api_key: int) -> None:
 
 
 @pytest.mark.parametrize("version", range(14))
-def test_unknown_name_is_an_error(version: int) -> None:
-    """A misspelt field is heard of at every version, wherever it stands."""
+def test_unknown_field_name_raises_type_error(version: int) -> None:
     with pytest.raises(TypeError, match=r"Metadata has the field response\.throttle$"):
         build_response(ApiKey.METADATA, version, METADATA | {"throttle": 5})
     topics = [METADATA["topics"][0] | {"leader": 5}]
@@ -120,8 +117,7 @@ def test_unknown_name_is_an_error(version: int) -> None:
 
 
 @pytest.mark.slow
-def test_removed_names_are_all_there_are() -> None:
-    """The table of names that only old versions have is what the schemas say, no more, no less."""
+def test_table_of_removed_field_names_matches_the_schemas() -> None:
     found: dict[tuple[int, str], set[str]] = defaultdict(set)
 
     def compare(old: EntityClass, new: EntityClass | None, where: tuple[int, str]) -> None:
@@ -148,8 +144,7 @@ def test_removed_names_are_all_there_are() -> None:
     assert found == REMOVED_NAMES
 
 
-def test_values_are_converted() -> None:
-    """Milliseconds, codes, lists and ids become what the schema wants."""
+def test_plain_values_are_converted_to_schema_types() -> None:
     entity = build_response(ApiKey.METADATA, 13, METADATA)
     (topic,) = entity.topics
     assert to_ms(entity.throttle_time) == 5
@@ -169,8 +164,7 @@ def test_zero_id_and_no_time_become_null() -> None:
     assert produced.responses[0].partition_responses[0].log_append_time is None
 
 
-def test_defaults_are_the_schemas_own() -> None:
-    """Left out: the schema's default, else zero, empty, or null for a nullable string."""
+def test_omitted_fields_get_the_schema_defaults() -> None:
     topic = {"name": "topic"}
     (created,) = build_response(ApiKey.CREATE_TOPICS, 7, {"topics": [topic]}).topics
     assert (created.num_partitions, created.error_code) == (-1, 0)
@@ -181,14 +175,12 @@ def test_defaults_are_the_schemas_own() -> None:
     assert (request.timeout, request.validate_only) == (timedelta(seconds=60), False)
 
 
-def test_null_stays_null_where_allowed() -> None:
-    """Null and empty are different answers."""
+def test_null_and_empty_arrays_stay_distinct() -> None:
     assert build_request(ApiKey.METADATA, 12, {"topics": None}).topics is None
     assert build_request(ApiKey.METADATA, 12, {"topics": []}).topics == ()
 
 
-def test_fields_of_other_versions_are_read_with_a_default() -> None:
-    """A handler reads any version without asking which one it is."""
+def test_field_missing_in_a_version_reads_as_the_given_default() -> None:
     old, new = (build_request(ApiKey.METADATA, version, {}) for version in (3, 4))
     assert optional(old, "allow_auto_topic_creation", "absent") == "absent"
     assert optional(new, "allow_auto_topic_creation", "absent") is True

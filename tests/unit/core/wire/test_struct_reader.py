@@ -37,10 +37,9 @@ def test_array_longer_than_the_frame_is_refused(struct: EntityClass, body: bytes
         (ApiKey.DELETE_TOPICS, 4, b"\0\0\0\0\0\0"),
     ],
 )
-def test_null_is_refused_where_the_schema_has_none(
+def test_null_in_a_non_nullable_field_is_rejected(
     api_key: int, version: int, body: bytes
 ) -> None:
-    """A null array or string in a field that may not be null is malformed."""
     with pytest.raises(FrameError, match="null"):
         struct_reader(request_class(api_key, version))(frame_of(body), 0)
 
@@ -54,7 +53,6 @@ def test_unknown_tagged_fields_are_skipped() -> None:
 
 
 def test_unknown_error_code_is_malformed() -> None:
-    """A response with an error code that nobody knows is refused, not passed on."""
     body = b"\x7f\xff\0\0\0\0"
     with pytest.raises(FrameError, match="32767"):
         struct_reader(response_class(ApiKey.API_VERSIONS, 0))(frame_of(body), 0)

@@ -10,16 +10,14 @@ from minikafka.core.wire.struct_writer import struct_writer
 from minikafka.core.wire.versions import ApiKey
 
 
-def test_null_string_is_refused_where_the_schema_has_none() -> None:
-    """A handler that forgets a name hears of it, instead of sending an answer nobody can read."""
+def test_writer_rejects_null_for_a_non_nullable_string() -> None:
     entity = build_request(ApiKey.CREATE_TOPICS, 7, {"topics": [{"name": None}]})
     with pytest.raises(TypeError, match="name"):
         struct_writer(type(entity))(bytearray(), entity)
 
 
 @pytest.mark.parametrize("version", [0, 13])
-def test_null_array_is_refused_where_the_schema_has_none(version: int) -> None:
-    """Brokers in a Metadata response are a list, at worst an empty one."""
+def test_writer_rejects_null_for_a_non_nullable_array(version: int) -> None:
     struct = response_class(ApiKey.METADATA, version)
     entity = build_response(ApiKey.METADATA, version, {})
     object.__setattr__(entity, "brokers", None)

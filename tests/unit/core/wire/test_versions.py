@@ -1,4 +1,4 @@
-"""The table of versions, what is told of it, and the document made from it."""
+"""The table of API versions, and docs/apis.md, which is generated from it."""
 
 from __future__ import annotations
 
@@ -28,8 +28,7 @@ def test_flexible_versions_equal_the_schemas(api_key: int) -> None:
         assert (version, response.__header_schema__.__version__) == (version, response_header)
 
 
-def test_every_key_has_its_row() -> None:
-    """Kafka's number of an API leads to its row, and the row knows its name there."""
+def test_version_table_covers_every_api_key() -> None:
     assert sorted(SERVED) == sorted(ApiKey)
     assert SERVED[10] is ApiKey.FIND_COORDINATOR
     assert SERVED[10].title == "FindCoordinator"

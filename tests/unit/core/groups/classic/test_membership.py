@@ -31,8 +31,8 @@ def test_first_member_gets_an_id_and_leads_generation_one() -> None:
     assert (answer.protocol_type, answer.protocol_name) == ("consumer", "range")
 
 
-def test_only_the_leader_hears_of_the_others() -> None:
-    """The leader sees every member of the generation, the rest none (G9)."""
+def test_only_the_group_leader_receives_the_member_list() -> None:
+    """Invariant G9."""
     desk = Desk()
     first, second, third = desk.join_all(None, None, None)
     assert first.leader == second.leader == first.member_id
@@ -44,8 +44,8 @@ def test_only_the_leader_hears_of_the_others() -> None:
     assert second.members == third.members == ()
 
 
-def test_unknown_member_has_to_come_back_with_its_id() -> None:
-    """KIP-394: from JoinGroup 4 on, an id is given first and the member is in with the second."""
+def test_new_member_gets_member_id_required_and_rejoins_with_the_id() -> None:
+    """KIP-394, since JoinGroup version 4."""
     desk = Desk()
     answer = desk.join(requires_id=True).result()
     assert (answer.error, desk.state()) == (ErrorCode.MEMBER_ID_REQUIRED, "Empty")
@@ -54,8 +54,8 @@ def test_unknown_member_has_to_come_back_with_its_id() -> None:
     assert waiting.result().member_id == answer.member_id
 
 
-def test_id_that_nobody_joins_with_expires_with_the_session() -> None:
-    """KIP-394: an id given to somebody who is gone does not hold up the others."""
+def test_pending_member_id_expires_after_the_session_timeout() -> None:
+    """Otherwise a client that never rejoins would block the rebalance (KIP-394)."""
     desk = Desk()
     [member] = desk.stable(None)
     lost = desk.join(requires_id=True, session_ms=2_000).result()
@@ -67,16 +67,14 @@ def test_id_that_nobody_joins_with_expires_with_the_session() -> None:
     assert desk.join(lost.member_id).result().error == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_member_id_of_no_group_is_unknown() -> None:
-    """A group is made by a member without an id only."""
+def test_join_of_a_missing_group_with_a_member_id_gets_unknown_member_id() -> None:
     desk = Desk()
     answer = desk.join("c-1").result()
     assert (answer.error, answer.member_id) == (ErrorCode.UNKNOWN_MEMBER_ID, "c-1")
     assert desk.coordinator.group("g") is None
 
 
-def test_new_group_is_in_the_log_with_its_first_member() -> None:
-    """The first record of a group is an empty one of generation 0."""
+def test_first_join_writes_an_empty_generation_zero_record() -> None:
     desk = Desk()
     desk.join(requires_id=True)
     [record] = desk.log
@@ -89,8 +87,7 @@ def test_new_group_is_in_the_log_with_its_first_member() -> None:
     )
 
 
-def test_group_that_the_log_refuses_is_not_there() -> None:
-    """If the group cannot be written, the joining member gets the error and can retry."""
+def test_group_is_not_created_if_its_first_write_fails() -> None:
     desk = Desk()
     desk.refuse = ErrorCode.COORDINATOR_NOT_AVAILABLE
     answer = desk.join().result()
@@ -100,8 +97,8 @@ def test_group_that_the_log_refuses_is_not_there() -> None:
     desk.stable(None)
 
 
-def test_group_that_others_have_joined_outlives_its_first_record() -> None:
-    """That it took too long is no reason to begin its generations anew: it may be in the log."""
+def test_group_with_members_survives_a_late_failure_of_its_first_write() -> None:
+    """The record may be in the log despite the error, so generations must not restart."""
     desk = Desk()
     desk.held = True
     desk.join(requires_id=True)
@@ -118,7 +115,6 @@ def test_group_that_others_have_joined_outlives_its_first_record() -> None:
 def test_member_without_a_common_protocol_is_refused(
     protocol_type: str, names: tuple[str, ...]
 ) -> None:
-    """One type per group, and one protocol that all of them support."""
     desk = Desk()
     desk.stable(None)
     answer = desk.join(protocol_type=protocol_type, speaks=protocols(*names)).result()
@@ -127,10 +123,9 @@ def test_member_without_a_common_protocol_is_refused(
 
 
 @pytest.mark.parametrize(("protocol_type", "names"), [("", ("range",)), ("consumer", ())])
-def test_empty_group_needs_a_type_and_a_protocol(
+def test_first_join_needs_a_protocol_type_and_a_protocol(
     protocol_type: str, names: tuple[str, ...]
 ) -> None:
-    """Nobody can found a group without saying how it assigns."""
     answer = Desk().join(protocol_type=protocol_type, speaks=protocols(*names)).result()
     assert answer.error == ErrorCode.INCONSISTENT_GROUP_PROTOCOL
 
@@ -146,7 +141,7 @@ def test_protocol_with_the_most_votes_is_chosen() -> None:
     assert {each.result().protocol_name for each in waiting} == {"sticky"}
 
 
-def test_group_of_full_size_takes_nobody() -> None:
+def test_full_group_rejects_a_new_member() -> None:
     """KIP-389: group.max.size."""
     desk = Desk(group_max_size=2)
     desk.stable(None, None)
@@ -155,8 +150,8 @@ def test_group_of_full_size_takes_nobody() -> None:
     assert desk.state() == "Stable"
 
 
-def test_last_to_come_is_out_of_a_group_that_is_too_large() -> None:
-    """KIP-389: after a restart with a smaller group.max.size, who joins last is sent away."""
+def test_oversized_group_rejects_the_last_member_to_rejoin() -> None:
+    """The broker restarted with a smaller group.max.size (KIP-389)."""
     desk = Desk()
     members = desk.stable(None, None, None)
     desk.limits = replace(desk.limits, group_max_size=2)
@@ -169,7 +164,7 @@ def test_last_to_come_is_out_of_a_group_that_is_too_large() -> None:
 
 
 def test_follower_that_joins_again_unchanged_gets_the_same_generation() -> None:
-    """Its answer may have been lost; nobody has to join anew for that."""
+    """The first response may have been lost, which is no reason to rebalance."""
     desk = Desk()
     _, follower = desk.stable(None, None)
     assert desk.join(follower.member_id).result() == follower
@@ -184,8 +179,8 @@ def test_member_that_joins_again_before_the_assignment_gets_the_same_generation(
     assert desk.state() == "CompletingRebalance"
 
 
-def test_leader_that_joins_again_makes_everybody_join() -> None:
-    """That is how it has new partitions assigned."""
+def test_rejoining_leader_triggers_a_rebalance() -> None:
+    """The leader rejoins to assign new partitions."""
     desk = Desk()
     leader, follower = desk.stable(None, None)
     waiting = desk.join(leader.member_id)
@@ -196,8 +191,7 @@ def test_leader_that_joins_again_makes_everybody_join() -> None:
 
 
 @pytest.mark.parametrize("state", ["Stable", "CompletingRebalance"])
-def test_other_subscription_makes_everybody_join(state: str) -> None:
-    """A member that wants other topics needs another assignment."""
+def test_changed_subscription_triggers_a_rebalance(state: str) -> None:
     desk = Desk()
     _, follower = desk.stable(None, None) if state == "Stable" else desk.join_all(None, None)
     assert desk.state() == state
@@ -205,16 +199,14 @@ def test_other_subscription_makes_everybody_join(state: str) -> None:
     assert (waiting.done, desk.state()) == (False, "PreparingRebalance")
 
 
-def test_joining_a_member_id_that_is_gone_is_refused() -> None:
-    """UNKNOWN_MEMBER_ID makes a client begin anew."""
+def test_join_with_an_unknown_member_id_is_rejected() -> None:
     desk = Desk()
     desk.stable(None)
     answer = desk.join("c-nobody").result()
     assert (answer.error, answer.member_id) == (ErrorCode.UNKNOWN_MEMBER_ID, "c-nobody")
 
 
-def test_no_two_members_have_one_id_across_failover() -> None:
-    """A new coordinator draws other ids than the one before."""
+def test_member_ids_stay_unique_across_failover() -> None:
     desk = Desk()
     [first] = desk.stable(None)
     desk.fail_over()

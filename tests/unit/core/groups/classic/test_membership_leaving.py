@@ -1,4 +1,4 @@
-"""LeaveGroup: members that go, one or many."""
+"""LeaveGroup in classic groups."""
 
 from __future__ import annotations
 
@@ -7,8 +7,7 @@ from minikafka.core.groups.group_commands import LeavingMember
 from tests.unit.core.groups.desk import DELAY_MS, Desk
 
 
-def test_others_share_at_once_what_a_leaver_had() -> None:
-    """No session has to run out."""
+def test_leaving_member_triggers_an_immediate_rebalance() -> None:
     desk = Desk()
     first, second = desk.stable(None, None)
     assert desk.leave(LeavingMember(first.member_id)) == (ErrorCode.NONE,)
@@ -17,8 +16,7 @@ def test_others_share_at_once_what_a_leaver_had() -> None:
     assert (answer.generation_id, answer.leader) == (2, second.member_id)
 
 
-def test_many_leave_in_one_request() -> None:
-    """KIP-345: each has its own error."""
+def test_batch_leave_returns_an_error_code_per_member() -> None:
     desk = Desk()
     first, _, third = desk.stable(None, "two", None)
     got = desk.leave(
@@ -30,8 +28,7 @@ def test_many_leave_in_one_request() -> None:
     assert list(desk.group().members) == [third.member_id]
 
 
-def test_group_that_all_leave_is_empty_and_the_log_knows() -> None:
-    """With the next generation and no members."""
+def test_last_member_leaving_writes_an_empty_group_record() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     desk.leave(LeavingMember(member.member_id))
@@ -41,8 +38,7 @@ def test_group_that_all_leave_is_empty_and_the_log_knows() -> None:
     assert (stored.generation_id, stored.members) == (2, ())
 
 
-def test_announced_member_may_leave() -> None:
-    """KIP-394: an id that was given out, before anybody joined with it."""
+def test_pending_member_leaving_unblocks_the_rebalance() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     pending = desk.join(requires_id=True).result()
@@ -52,8 +48,7 @@ def test_announced_member_may_leave() -> None:
     assert waiting.result().generation_id == 2
 
 
-def test_waiting_member_that_leaves_is_answered() -> None:
-    """Its JoinGroup, on another connection perhaps, ends with UNKNOWN_MEMBER_ID."""
+def test_pending_join_fails_when_its_member_leaves() -> None:
     desk = Desk()
     leader, _ = desk.stable(None, None)
     waiting = desk.join(leader.member_id)
@@ -61,15 +56,13 @@ def test_waiting_member_that_leaves_is_answered() -> None:
     assert waiting.result().error == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_nobody_leaves_a_group_that_is_not_there() -> None:
-    """Every member is unknown, the request is not refused."""
+def test_leaving_a_missing_group_gets_unknown_member_id() -> None:
     desk = Desk()
     got = desk.leave(LeavingMember("a"), LeavingMember("b"))
     assert got == (ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.UNKNOWN_MEMBER_ID)
 
 
-def test_last_one_that_leaves_during_the_initial_delay_leaves_it_waiting() -> None:
-    """The delay goes on and ends empty."""
+def test_initial_delay_continues_after_the_last_member_leaves() -> None:
     desk = Desk()
     desk.join(instance_id="i")
     desk.leave(LeavingMember("", "i"))

@@ -9,16 +9,14 @@ from minikafka.core.groups.group_commands import LeavingMember
 from tests.unit.core.groups.desk import DELAY_MS, SESSION_MS, Desk, protocols
 
 
-def test_static_member_needs_no_second_round() -> None:
-    """KIP-394 is for dynamic members: an instance id is known already."""
+def test_static_member_joins_without_member_id_required() -> None:
     desk = Desk()
     waiting = desk.join(instance_id="i", requires_id=True)
     desk.advance(DELAY_MS)
     assert waiting.result().member_id.startswith("i-")
 
 
-def test_restarted_static_member_keeps_its_assignment_and_disturbs_nobody() -> None:
-    """KIP-345: within its session it comes back under a new id, without a rebalance."""
+def test_restarted_static_member_keeps_its_assignment_without_a_rebalance() -> None:
     desk = Desk()
     first, second = desk.stable("one", "two")
     answer = desk.join(instance_id="two").result()
@@ -30,8 +28,7 @@ def test_restarted_static_member_keeps_its_assignment_and_disturbs_nobody() -> N
     assert desk.heartbeat(first) == ErrorCode.NONE
 
 
-def test_former_self_of_a_static_member_is_fenced() -> None:
-    """FENCED_INSTANCE_ID with the instance id, UNKNOWN_MEMBER_ID without."""
+def test_replaced_static_member_is_fenced() -> None:
     desk = Desk()
     _, old = desk.stable("one", "two")
     desk.join(instance_id="two")
@@ -43,8 +40,7 @@ def test_former_self_of_a_static_member_is_fenced() -> None:
     assert refused.error == ErrorCode.FENCED_INSTANCE_ID
 
 
-def test_who_waits_under_the_old_id_is_fenced_at_once() -> None:
-    """Two processes with one instance id: the later one wins."""
+def test_pending_join_is_fenced_by_a_new_join_with_the_same_instance_id() -> None:
     desk = Desk()
     desk.stable("one", None)
     old = desk.join(instance_id="three")
@@ -53,8 +49,8 @@ def test_who_waits_under_the_old_id_is_fenced_at_once() -> None:
     assert not new.done
 
 
-def test_restarted_leader_is_told_that_nothing_is_to_be_assigned() -> None:
-    """KIP-814: from JoinGroup 9 on it leads, and skips the assignment."""
+def test_restarted_static_leader_gets_skip_assignment() -> None:
+    """KIP-814, since JoinGroup version 9."""
     desk = Desk()
     leader, other = desk.stable("one", "two")
     answer = desk.join(instance_id="one", skips=True).result()
@@ -64,8 +60,8 @@ def test_restarted_leader_is_told_that_nothing_is_to_be_assigned() -> None:
     assert members == [answer.member_id, other.member_id]
 
 
-def test_restarted_leader_of_an_old_client_does_not_hear_that_it_leads() -> None:
-    """Before KIP-814 it would assign anew, and nobody else would come for it."""
+def test_restarted_static_leader_is_treated_as_a_follower_before_version_9() -> None:
+    """Before KIP-814, a leader would compute an assignment that no member fetches."""
     desk = Desk()
     leader, _ = desk.stable("one", "two")
     answer = desk.join(instance_id="one").result()
@@ -73,8 +69,7 @@ def test_restarted_leader_of_an_old_client_does_not_hear_that_it_leads() -> None
     assert (answer.members, answer.skip_assignment) == ((), False)
 
 
-def test_replacement_is_in_the_log_before_it_is_answered() -> None:
-    """After a failover the new id is the member."""
+def test_static_member_replacement_is_committed_before_the_response() -> None:
     desk = Desk()
     desk.stable("one", "two")
     desk.held = True
@@ -87,8 +82,7 @@ def test_replacement_is_in_the_log_before_it_is_answered() -> None:
     assert desk.heartbeat(answer, instance_id="two") == ErrorCode.NONE
 
 
-def test_replacement_that_the_log_refuses_is_taken_back() -> None:
-    """The old id is the member still, and the new one hears why."""
+def test_static_member_replacement_is_reverted_if_the_write_fails() -> None:
     desk = Desk()
     _, old = desk.stable("one", "two")
     desk.refuse = ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -97,8 +91,7 @@ def test_replacement_that_the_log_refuses_is_taken_back() -> None:
     assert desk.heartbeat(old, instance_id="two") == ErrorCode.NONE
 
 
-def test_replacement_that_changes_the_protocol_makes_everybody_join() -> None:
-    """The assignment was made by a protocol that is not the group's any more."""
+def test_static_member_replacement_with_another_protocol_triggers_a_rebalance() -> None:
     desk = Desk()
     both = protocols("range", "sticky")
     desk.stable("one", "two", speaks=both)
@@ -106,7 +99,7 @@ def test_replacement_that_changes_the_protocol_makes_everybody_join() -> None:
     assert (waiting.done, desk.state()) == (False, "PreparingRebalance")
 
 
-def test_replacement_before_the_assignment_makes_everybody_join() -> None:
+def test_static_member_replacement_before_sync_triggers_a_rebalance() -> None:
     """The leader may be assigning to the old id at this moment."""
     desk = Desk()
     _, other = desk.join_all("one", "two")
@@ -117,7 +110,7 @@ def test_replacement_before_the_assignment_makes_everybody_join() -> None:
 
 
 def test_absent_static_member_stays_through_a_rebalance() -> None:
-    """Only its session ends it, not the rebalance timeout."""
+    """Only the session timeout removes a static member."""
     desk = Desk()
     first, _ = desk.stable("one", "two", session_ms=300_000)
     waiting = desk.join(first.member_id, instance_id="one")
@@ -126,8 +119,7 @@ def test_absent_static_member_stays_through_a_rebalance() -> None:
     assert sorted(desk.group().static_members) == ["one", "two"]
 
 
-def test_rebalance_without_anybody_present_is_put_off() -> None:
-    """All members are static and none has come: their sessions decide."""
+def test_rebalance_is_postponed_if_no_static_member_has_rejoined() -> None:
     desk = Desk()
     leader, _ = desk.stable("one", "two", session_ms=300_000, rebalance_ms=10_000)
     desk.join(leader.member_id, instance_id="one")
@@ -136,8 +128,7 @@ def test_rebalance_without_anybody_present_is_put_off() -> None:
     assert (desk.state(), desk.group().generation_id) == ("PreparingRebalance", 1)
 
 
-def test_session_of_a_static_member_ends_it() -> None:
-    """After the session timeout the others share what it had."""
+def test_static_member_is_removed_when_its_session_expires() -> None:
     desk = Desk()
     desk.stable("one", session_ms=SESSION_MS)
     desk.advance(SESSION_MS)
@@ -153,10 +144,9 @@ def test_session_of_a_static_member_ends_it() -> None:
         (LeavingMember("other", "two"), ErrorCode.FENCED_INSTANCE_ID),
     ],
 )
-def test_administrator_removes_a_static_member_by_its_name(
+def test_admin_removes_a_static_member_by_instance_id(
     leaving: LeavingMember, want: ErrorCode
 ) -> None:
-    """An empty member id and an instance id; a wrong member id is fenced."""
     desk = Desk()
     desk.stable("one", "two")
     assert desk.leave(leaving) == (want,)

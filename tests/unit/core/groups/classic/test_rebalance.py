@@ -7,8 +7,7 @@ from minikafka.core.groups.group_commands import LeavingMember
 from tests.unit.core.groups.desk import DELAY_MS, REBALANCE_MS, SESSION_MS, Desk
 
 
-def test_initial_delay_is_longer_while_members_keep_coming() -> None:
-    """KIP-134: each newcomer gives the group one more delay, so that it forms once."""
+def test_each_new_member_extends_the_initial_rebalance_delay() -> None:
     desk = Desk()
     first = desk.join()
     desk.advance(DELAY_MS - 1)
@@ -19,8 +18,7 @@ def test_initial_delay_is_longer_while_members_keep_coming() -> None:
     assert first.result().generation_id == second.result().generation_id == 1
 
 
-def test_initial_delay_ends_with_the_rebalance_timeout() -> None:
-    """KIP-134: newcomers cannot hold it up for ever."""
+def test_initial_delay_is_capped_by_the_rebalance_timeout() -> None:
     desk = Desk()
     first = desk.join(rebalance_ms=250)
     for _ in range(4):
@@ -30,8 +28,8 @@ def test_initial_delay_ends_with_the_rebalance_timeout() -> None:
     assert first.result().generation_id == 1
 
 
-def test_newcomer_waits_until_all_have_joined() -> None:
-    """The barrier: no generation without all who may still come (G9)."""
+def test_join_waits_until_all_members_have_rejoined() -> None:
+    """Invariant G9."""
     desk = Desk()
     leader, follower = desk.stable(None, None)
     newcomer = desk.join()
@@ -44,8 +42,8 @@ def test_newcomer_waits_until_all_have_joined() -> None:
     assert len(answers[1].members) == 3
 
 
-def test_who_does_not_join_in_time_is_out() -> None:
-    """The rebalance timeout, though its heartbeats go on: a consumer that stopped polling."""
+def test_member_that_misses_the_rebalance_timeout_is_removed() -> None:
+    """A consumer that has stopped polling can still send heartbeats."""
     desk = Desk()
     leader, busy = desk.stable(None, None)
     waiting = desk.join(leader.member_id)
@@ -58,8 +56,7 @@ def test_who_does_not_join_in_time_is_out() -> None:
     assert desk.commit(5, busy) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_leader_that_does_not_join_leads_no_longer() -> None:
-    """A member that has rejoined replaces the leader that has not."""
+def test_leader_that_does_not_rejoin_is_replaced() -> None:
     desk = Desk()
     leader, other = desk.stable(None, None)
     newcomer = desk.join(other.member_id, rebalance_ms=REBALANCE_MS, speaks=())
@@ -71,8 +68,8 @@ def test_leader_that_does_not_join_leads_no_longer() -> None:
     assert desk.heartbeat(leader) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_member_without_heartbeats_is_out_after_its_session() -> None:
-    """A member is removed exactly when its session expires, and no earlier (G6)."""
+def test_member_is_removed_exactly_when_its_session_expires() -> None:
+    """Invariant G6."""
     desk = Desk()
     first, second = desk.stable(None, None)
     desk.advance(SESSION_MS - 1)
@@ -83,8 +80,8 @@ def test_member_without_heartbeats_is_out_after_its_session() -> None:
     assert desk.heartbeat(second) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_member_with_heartbeats_is_never_out() -> None:
-    """However long it lasts (G6)."""
+def test_heartbeats_keep_the_session_alive() -> None:
+    """Invariant G6."""
     desk = Desk()
     [member] = desk.stable(None)
     for _ in range(50):
@@ -92,7 +89,7 @@ def test_member_with_heartbeats_is_never_out() -> None:
         assert desk.heartbeat(member) == ErrorCode.NONE
 
 
-def test_member_that_waits_for_us_needs_no_heartbeat() -> None:
+def test_session_does_not_expire_while_a_join_is_pending() -> None:
     """Its connection is not read while its JoinGroup waits."""
     desk = Desk()
     leader, other = desk.stable(None, None)
@@ -104,8 +101,7 @@ def test_member_that_waits_for_us_needs_no_heartbeat() -> None:
     assert not waiting.done
 
 
-def test_session_begins_anew_with_the_answer() -> None:
-    """Time spent waiting for others is not counted against a member."""
+def test_join_response_restarts_the_session_timeout() -> None:
     desk = Desk()
     leader, other = desk.stable(None, None)
     waiting = desk.join(leader.member_id)
@@ -118,8 +114,8 @@ def test_session_begins_anew_with_the_answer() -> None:
     assert leader.member_id in desk.group().members
 
 
-def test_generation_whose_leader_never_syncs_ends() -> None:
-    """KAFKA-12890, M79: else the others would wait for their assignment for ever."""
+def test_leader_that_never_syncs_is_removed() -> None:
+    """Otherwise the followers would wait forever for their assignments (KAFKA-12890, M79)."""
     desk = Desk()
     leader, other = desk.join_all(None, None)
     parked = desk.sync(other)
@@ -131,8 +127,8 @@ def test_generation_whose_leader_never_syncs_ends() -> None:
     assert desk.join(other.member_id).result().generation_id == 2
 
 
-def test_generation_strictly_grows() -> None:
-    """Each rebalance is one generation further, also the one that empties the group (G1)."""
+def test_every_rebalance_increments_the_generation() -> None:
+    """Invariant G1."""
     desk = Desk()
     [member] = desk.stable(None)
     seen = [member.generation_id]
@@ -146,7 +142,7 @@ def test_generation_strictly_grows() -> None:
 
 
 def test_generation_grows_across_failover() -> None:
-    """The log knows the last one, also of an empty group (G1, M73)."""
+    """The log keeps the generation of an empty group too (G1, M73)."""
     desk = Desk()
     [member] = desk.stable(None)
     desk.leave(LeavingMember(member.member_id))
@@ -156,8 +152,7 @@ def test_generation_grows_across_failover() -> None:
     assert again.generation_id == 3
 
 
-def test_new_member_that_never_hears_its_id_is_out_after_five_minutes() -> None:
-    """Its JoinGroup is answered, in case it is still there."""
+def test_pending_join_of_a_new_member_expires_after_five_minutes() -> None:
     desk = Desk()
     [member] = desk.stable(None, rebalance_ms=3_600_000)
     lost = desk.join(rebalance_ms=3_600_000)

@@ -9,8 +9,7 @@ from minikafka.core.base.errors import ErrorCode
 from tests.unit.core.groups.desk import Desk
 
 
-def test_everybody_gets_what_the_leader_assigned() -> None:
-    """Followers wait for it; who is left out gets nothing."""
+def test_sync_returns_the_assignment_from_the_leader() -> None:
     desk = Desk()
     leader, second, third = desk.join_all(None, None, None)
     parked = desk.sync(second)
@@ -22,8 +21,8 @@ def test_everybody_gets_what_the_leader_assigned() -> None:
     assert (late.protocol_type, late.protocol_name) == ("consumer", "range")
 
 
-def test_nobody_hears_an_assignment_that_is_not_committed() -> None:
-    """The record comes first: a coordinator that fails must not have promised (G2)."""
+def test_sync_response_waits_until_the_assignment_is_committed() -> None:
+    """Members must not act on an assignment that a failover could lose (G2)."""
     desk = Desk()
     leader, other = desk.join_all(None, None)
     parked = desk.sync(other)
@@ -34,8 +33,7 @@ def test_nobody_hears_an_assignment_that_is_not_committed() -> None:
     assert (mine.done, parked.done, desk.state()) == (True, True, "Stable")
 
 
-def test_assignment_that_the_log_refuses_makes_everybody_join() -> None:
-    """Each hears the error, and the group rebalances."""
+def test_failed_assignment_write_triggers_a_rebalance() -> None:
     desk = Desk()
     leader, other = desk.join_all(None, None)
     parked = desk.sync(other)
@@ -45,8 +43,7 @@ def test_assignment_that_the_log_refuses_makes_everybody_join() -> None:
     assert desk.state() == "PreparingRebalance"
 
 
-def test_assignment_of_a_generation_that_is_over_is_forgotten() -> None:
-    """Somebody joined while the record was on its way."""
+def test_assignment_is_discarded_if_a_rebalance_starts_during_its_write() -> None:
     desk = Desk()
     leader, _ = desk.join_all(None, None)
     desk.held = True
@@ -58,7 +55,6 @@ def test_assignment_of_a_generation_that_is_over_is_forgotten() -> None:
 
 
 def test_assignment_survives_failover() -> None:
-    """The new coordinator goes on with the generation as it is."""
     desk = Desk()
     leader, other = desk.stable(None, None)
     desk.fail_over()
@@ -67,7 +63,7 @@ def test_assignment_survives_failover() -> None:
     assert desk.sync(other).result().assignment == b"a" + other.member_id.encode()
 
 
-def test_failover_before_the_assignment_makes_the_group_begin_anew() -> None:
+def test_failover_before_the_first_assignment_leaves_the_group_empty() -> None:
     """Members that were never written to the log are unknown to the new coordinator."""
     desk = Desk()
     leader, other = desk.join_all(None, None)
@@ -89,24 +85,23 @@ def test_failover_before_the_assignment_makes_the_group_begin_anew() -> None:
         ({"protocol_type": None, "protocol_name": None}, ErrorCode.NONE),
     ],
 )
-def test_sync_has_to_fit_the_generation(change: dict[str, object], want: ErrorCode) -> None:
-    """Member, generation and, where they are named, protocols (KIP-559)."""
+def test_sync_validates_member_generation_and_protocol(
+    change: dict[str, object], want: ErrorCode
+) -> None:
     desk = Desk()
     _, other = desk.stable(None, None)
     answer = desk.sync(replace(other, **change)).result()  # type: ignore[arg-type]
     assert answer.error == want
 
 
-def test_sync_during_a_rebalance_asks_to_join() -> None:
-    """The assignment it wants is of the past."""
+def test_sync_during_a_rebalance_gets_rebalance_in_progress() -> None:
     desk = Desk()
     leader, other = desk.stable(None, None)
     desk.join(leader.member_id)
     assert desk.sync(other).result().error == ErrorCode.REBALANCE_IN_PROGRESS
 
 
-def test_sync_with_no_group_is_unknown() -> None:
-    """SyncGroup for an empty group returns UNKNOWN_MEMBER_ID."""
+def test_sync_with_an_empty_group_gets_unknown_member_id() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     desk.advance(60_000)
@@ -114,8 +109,7 @@ def test_sync_with_no_group_is_unknown() -> None:
     assert desk.sync(member).result().error == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_heartbeat_has_to_fit_the_generation() -> None:
-    """A member of an older generation is refused, as is who is no member."""
+def test_heartbeat_validates_member_and_generation() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     assert desk.heartbeat(member) == ErrorCode.NONE
@@ -124,7 +118,7 @@ def test_heartbeat_has_to_fit_the_generation() -> None:
     assert desk.heartbeat(stranger) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_heartbeat_before_the_assignment_is_fine() -> None:
+def test_heartbeat_before_the_assignment_is_accepted() -> None:
     """Clients send them as soon as they have joined."""
     desk = Desk()
     [member] = desk.join_all(None)

@@ -1,4 +1,4 @@
-"""Members of both protocols in one group: classic ones join, sync, beat and leave."""
+"""Classic members in a consumer group: JoinGroup, SyncGroup, Heartbeat and LeaveGroup."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ class ClassicReader:
         return answer
 
     def beat(self) -> ErrorCode:
-        """Send a heartbeat, and join anew where it says so."""
+        """Send a heartbeat, and rejoin if the group is rebalancing."""
         assert self.joined is not None
         code = self.desk.heartbeat(self.joined, instance_id=self.options.get("instance_id"))
         if code == ErrorCode.REBALANCE_IN_PROGRESS:
@@ -73,7 +73,7 @@ class ClassicReader:
 
 
 def mixed() -> tuple[ConsumerDesk, Reader, ClassicReader]:
-    """Return a group that has come to rest with a member of each protocol."""
+    """Return a stable group with one member of each protocol."""
     desk = ConsumerDesk()
     reader = desk.join_new("a")
     classic = ClassicReader(desk)
@@ -90,8 +90,7 @@ def settle(desk: ConsumerDesk, reader: Reader, classic: ClassicReader) -> None:
     assert desk.state() == "Stable"
 
 
-def test_classic_member_joins_at_once_and_shares() -> None:
-    """Nobody waits; it gets its partitions when the other has given them up."""
+def test_classic_member_joins_immediately_and_gets_partitions_after_revocation() -> None:
     desk = ConsumerDesk()
     reader = desk.join_new("a")
     classic = ClassicReader(desk)
@@ -108,8 +107,7 @@ def test_classic_member_joins_at_once_and_shares() -> None:
     assert desk.state() == "Stable"
 
 
-def test_classic_member_gives_up_by_joining_without() -> None:
-    """It is told to join, loses in the assignment, and acknowledges by joining once more."""
+def test_classic_member_revokes_partitions_by_rejoining() -> None:
     desk, reader, classic = mixed()
     third = desk.join_new("c")
     for _ in range(4):
@@ -122,8 +120,7 @@ def test_classic_member_gives_up_by_joining_without() -> None:
     assert desk.state() == "Stable"
 
 
-def test_dynamic_member_is_given_its_id_first() -> None:
-    """KIP-394, where the version of JoinGroup asks for it."""
+def test_dynamic_classic_member_gets_member_id_required() -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
     answer = desk.join("", requires_id=True).result()
@@ -142,22 +139,22 @@ def test_dynamic_member_is_given_its_id_first() -> None:
         ({"instance_id": "i", "member_id": "x"}, ErrorCode.UNKNOWN_MEMBER_ID),
     ],
 )
-def test_joins_that_do_not_fit_are_refused(options: dict[str, Any], want: ErrorCode) -> None:
-    """The classic members must have an assignor in common, for the time they are alone."""
+def test_incompatible_classic_join_is_rejected(
+    options: dict[str, Any], want: ErrorCode
+) -> None:
+    """Classic members need a common assignor in case the group is downgraded."""
     desk, _, _ = mixed()
     assert desk.join(**options).result().error == want
 
 
-def test_full_group_takes_no_classic_member_either() -> None:
-    """group.consumer.max.size."""
+def test_full_consumer_group_rejects_a_classic_member() -> None:
     desk = ConsumerDesk()
     desk.limits_consumer(max_size=1)
     desk.join_new("a")
     assert desk.join().result().error == ErrorCode.GROUP_MAX_SIZE_REACHED
 
 
-def test_members_of_one_protocol_cannot_speak_the_other() -> None:
-    """A classic heartbeat of a consumer member, in any generation."""
+def test_classic_heartbeat_and_sync_validate_member_type_and_generation() -> None:
     desk, reader, classic = mixed()
     told = JoinAnswer(ErrorCode.NONE, "a", reader.epoch)
     assert desk.heartbeat(told) == ErrorCode.UNKNOWN_MEMBER_ID
@@ -170,31 +167,27 @@ def test_members_of_one_protocol_cannot_speak_the_other() -> None:
     assert desk.sync(odd, nobody=b"").result().error == ErrorCode.INCONSISTENT_GROUP_PROTOCOL
 
 
-def test_classic_members_stay_out_if_migration_is_disabled() -> None:
-    """group.consumer.migration.policy=disabled."""
+def test_classic_join_is_rejected_if_migration_is_disabled() -> None:
     desk = ConsumerDesk()
     desk.limits_consumer(upgrades=False, downgrades=False)
     desk.join_new("a")
     assert desk.join().result().error == ErrorCode.INCONSISTENT_GROUP_PROTOCOL
 
 
-def test_sync_of_a_former_epoch_asks_to_join() -> None:
-    """The group has moved on between joining and syncing."""
+def test_sync_in_an_old_group_epoch_gets_rebalance_in_progress() -> None:
     desk, _, classic = mixed()
     desk.join_new("c")
     assert classic.sync().error == ErrorCode.REBALANCE_IN_PROGRESS
 
 
-def test_silent_classic_member_is_out_after_its_own_session() -> None:
-    """Which may be shorter than that of the group."""
+def test_classic_member_expires_after_its_own_session_timeout() -> None:
     desk, reader, _ = mixed()
     desk.advance(SESSION_MS)
     reader.beat()
     assert reader.has == {"t": (0, 1, 2, 3)}
 
 
-def test_classic_member_that_does_not_join_anew_is_out() -> None:
-    """Within its rebalance timeout, though it sends heartbeats."""
+def test_classic_member_that_does_not_rejoin_in_time_is_removed() -> None:
     desk, reader, classic = mixed()
     third = desk.join_new("c")
     assert classic.joined is not None
@@ -206,8 +199,7 @@ def test_classic_member_that_does_not_join_anew_is_out() -> None:
     assert classic.member_id not in desk.consumers().members
 
 
-def test_classic_member_that_does_not_sync_is_out() -> None:
-    """It has joined and never asks for its assignment."""
+def test_classic_member_that_does_not_sync_in_time_is_removed() -> None:
     desk = ConsumerDesk()
     reader = desk.join_new("a")
     joined = desk.join().result()
@@ -218,8 +210,7 @@ def test_classic_member_that_does_not_sync_is_out() -> None:
     assert list(desk.consumers().members) == ["a"]
 
 
-def test_members_of_both_protocols_leave_by_leave_group() -> None:
-    """An administrator removes whomever he names."""
+def test_leave_group_removes_members_of_both_protocols() -> None:
     desk, _, classic = mixed()
     codes = desk.leave(LeavingMember("nobody"), LeavingMember(classic.member_id))
     assert codes == (ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NONE)
@@ -229,8 +220,7 @@ def test_members_of_both_protocols_leave_by_leave_group() -> None:
     assert desk.leave(LeavingMember("a")) == (ErrorCode.UNKNOWN_MEMBER_ID,)
 
 
-def test_static_member_is_removed_by_its_name() -> None:
-    """With an empty member id, as for classic groups (KIP-345)."""
+def test_leave_group_removes_a_static_member_by_instance_id() -> None:
     desk = ConsumerDesk()
     desk.join_new("a", instance_id="i")
     other = LeavingMember("other", "i")
@@ -242,8 +232,7 @@ def test_static_member_is_removed_by_its_name() -> None:
     assert desk.state() == "Empty"
 
 
-def test_classic_member_commits_in_its_generation() -> None:
-    """ILLEGAL_GENERATION is the word it knows."""
+def test_classic_commit_with_a_wrong_epoch_gets_illegal_generation() -> None:
     desk, _, classic = mixed()
     assert classic.joined is not None
     member_id, epoch = classic.member_id, classic.joined.generation_id
@@ -251,8 +240,7 @@ def test_classic_member_commits_in_its_generation() -> None:
     assert desk.commit_as(member_id, 7, 6) == ErrorCode.ILLEGAL_GENERATION
 
 
-def test_failed_write_is_told_to_who_joins() -> None:
-    """A join whose write fails gets the error and does not change the group."""
+def test_classic_join_fails_without_effect_if_its_write_fails() -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
     desk.refuse = ErrorCode.NOT_COORDINATOR
@@ -260,8 +248,7 @@ def test_failed_write_is_told_to_who_joins() -> None:
     assert list(desk.consumers().members) == ["a"]
 
 
-def test_static_member_changes_its_protocol_without_losing_its_share() -> None:
-    """From classic to consumer: it need not have left."""
+def test_static_member_keeps_its_partitions_when_it_upgrades_its_protocol() -> None:
     desk = ConsumerDesk()
     reader = desk.join_new("a")
     classic = ClassicReader(desk, instance_id="i")

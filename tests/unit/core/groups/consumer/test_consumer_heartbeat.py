@@ -16,16 +16,14 @@ from tests.unit.core.groups.consumer_desk import ConsumerDesk, topic_id
 T = topic_id("t")
 
 
-def test_first_member_gets_everything_at_once() -> None:
-    """Its first heartbeat is answered with epoch 2 and all partitions. A new group has epoch 1."""
+def test_first_member_gets_all_partitions_immediately() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     assert (member.epoch, member.has) == (2, {"t": (0, 1, 2, 3)})
     assert desk.state() == "Stable"
 
 
-def test_first_heartbeat_writes_what_kafka_writes() -> None:
-    """Member, group epoch, target, its epoch, current assignment: one record each, in order."""
+def test_first_heartbeat_writes_the_same_records_as_kafka() -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
     names = [type(record).__name__ for record in desk.log]
@@ -59,8 +57,7 @@ def test_full_request_is_answered_with_the_assignment() -> None:
     assert member.beat(rebalance_timeout_ms=1).assignment is None
 
 
-def test_newcomer_waits_until_the_former_owner_has_given_up() -> None:
-    """Nobody has a partition that another may still read (NoDoubleClientAssignment)."""
+def test_new_member_gets_partitions_only_after_their_owner_revokes_them() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     assert (second.epoch, second.has) == (3, {})
@@ -76,8 +73,7 @@ def test_newcomer_waits_until_the_former_owner_has_given_up() -> None:
     assert desk.state() == "Stable"
 
 
-def test_revocation_is_not_over_while_the_member_says_nothing_of_what_it_owns() -> None:
-    """A heartbeat without partitions leaves them with it."""
+def test_heartbeat_without_owned_partitions_does_not_acknowledge_revocation() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     first.beat()
@@ -86,8 +82,7 @@ def test_revocation_is_not_over_while_the_member_says_nothing_of_what_it_owns() 
     assert second.has == {}
 
 
-def test_member_that_leaves_is_followed_at_the_next_heartbeat() -> None:
-    """The partitions of a member that leaves are free immediately."""
+def test_partitions_of_a_leaving_member_are_reassigned_at_the_next_heartbeat() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     desk.settle_all(first, second)
@@ -97,8 +92,7 @@ def test_member_that_leaves_is_followed_at_the_next_heartbeat() -> None:
     assert first.has == {"t": (0, 1, 2, 3)}
 
 
-def test_former_epoch_is_let_pass_where_the_answer_was_lost() -> None:
-    """The member owns no more than it may, and gets the answer once more."""
+def test_previous_epoch_is_accepted_after_a_lost_response() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     first.beat()
@@ -111,23 +105,20 @@ def test_former_epoch_is_let_pass_where_the_answer_was_lost() -> None:
 
 
 @pytest.mark.parametrize("epoch", [1, 3])
-def test_epoch_that_was_never_given_is_fenced(epoch: int) -> None:
-    """The member has to give up everything and join anew."""
+def test_unknown_member_epoch_is_fenced(epoch: int) -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
     assert desk.refusal("a", epoch) == ErrorCode.FENCED_MEMBER_EPOCH
 
 
-def test_member_whose_first_answer_was_lost_joins_anew_and_keeps_its_share() -> None:
-    """Epoch 0 again, with the same id: what it has is told, nothing moves."""
+def test_member_rejoining_after_a_lost_first_response_keeps_its_partitions() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     assert member.join().assignment == {T: (0, 1, 2, 3)}
     assert member.epoch == 2
 
 
-def test_member_can_join_again_in_any_epoch() -> None:
-    """It keeps what it has, for example after a restart within its session."""
+def test_member_rejoining_from_a_later_epoch_keeps_its_partitions() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.topics(t=5)
@@ -136,7 +127,6 @@ def test_member_can_join_again_in_any_epoch() -> None:
 
 
 def test_unknown_groups_and_members_are_refused() -> None:
-    """Only who joins makes a group, or a member."""
     desk = ConsumerDesk()
     assert desk.refusal("a", 1) == ErrorCode.GROUP_ID_NOT_FOUND
     assert desk.refusal("a", -1) == ErrorCode.GROUP_ID_NOT_FOUND
@@ -145,8 +135,7 @@ def test_unknown_groups_and_members_are_refused() -> None:
     assert desk.refusal("b", -1) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_full_group_takes_nobody_more() -> None:
-    """A full group refuses a new member and keeps its current ones."""
+def test_full_group_rejects_a_new_member() -> None:
     desk = ConsumerDesk()
     desk.limits_consumer(max_size=1)
     member = desk.join_new("a")
@@ -156,15 +145,13 @@ def test_full_group_takes_nobody_more() -> None:
 
 
 def test_static_member_can_return_to_a_full_group() -> None:
-    """It replaces its previous self."""
     desk = ConsumerDesk()
     desk.limits_consumer(max_size=1)
     desk.join_new("a", instance_id="i").leave(-2)
     assert desk.join_new("b", instance_id="i").has == {"t": (0, 1, 2, 3)}
 
 
-def test_coordinator_makes_the_id_where_the_version_lets_it() -> None:
-    """Version 0: 22 characters, like Kafka's own ids."""
+def test_coordinator_generates_the_member_id_in_version_0() -> None:
     desk = ConsumerDesk()
     answer = desk.send(
         "", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={}, makes_own_id=False
@@ -173,8 +160,7 @@ def test_coordinator_makes_the_id_where_the_version_lets_it() -> None:
     assert list(desk.consumers().members) == [answer.member_id]
 
 
-def test_changed_subscription_moves_the_group_epoch() -> None:
-    """The member gives up what it does not want, and gets what it wants now."""
+def test_changed_subscription_bumps_the_group_epoch() -> None:
     desk = ConsumerDesk()
     desk.topics(t=2, u=2)
     member = desk.join_new("a")
@@ -185,7 +171,6 @@ def test_changed_subscription_moves_the_group_epoch() -> None:
 
 
 def test_same_subscription_in_another_order_changes_nothing() -> None:
-    """Topics are a set."""
     desk = ConsumerDesk()
     desk.topics(t=1, u=1)
     member = desk.join_new("a", topics=("t", "u"))
@@ -194,8 +179,7 @@ def test_same_subscription_in_another_order_changes_nothing() -> None:
     assert len(desk.log) == written
 
 
-def test_other_words_of_a_member_are_written_without_a_new_epoch() -> None:
-    """Its rebalance timeout, for instance."""
+def test_changed_rebalance_timeout_is_stored_without_an_epoch_bump() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     written = len(desk.log)
@@ -204,8 +188,7 @@ def test_other_words_of_a_member_are_written_without_a_new_epoch() -> None:
     assert member.epoch == 2
 
 
-def test_assignor_is_what_most_members_name() -> None:
-    """The members' choice of assignor overrides the first of `group.consumer.assignors`."""
+def test_assignor_preferred_by_the_members_overrides_the_default() -> None:
     desk = ConsumerDesk()
     desk.topics(t=3, u=3)
     both = ("t", "u")
@@ -219,7 +202,6 @@ def test_assignor_is_what_most_members_name() -> None:
 
 
 def test_new_partitions_are_assigned_at_the_next_heartbeat() -> None:
-    """The hash over the topics is another one, and so the group epoch."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.topics(t=6)
@@ -227,8 +209,7 @@ def test_new_partitions_are_assigned_at_the_next_heartbeat() -> None:
     assert (member.epoch, member.has) == (3, {"t": (0, 1, 2, 3, 4, 5)})
 
 
-def test_topic_that_comes_later_is_assigned() -> None:
-    """A group may wait for a topic; without any its hash is 0."""
+def test_topic_created_after_subscribing_is_assigned() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a", topics=("later",))
     assert (member.epoch, member.has) == (2, {})
@@ -238,8 +219,7 @@ def test_topic_that_comes_later_is_assigned() -> None:
     assert (member.epoch, member.has) == (3, {"later": (0,)})
 
 
-def test_deleted_topic_is_given_up() -> None:
-    """It is not in the target any more; the member acknowledges that as it does any other."""
+def test_deleted_topic_is_revoked() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, u=1)
     member = desk.join_new("a", topics=("t", "u"))
@@ -249,8 +229,7 @@ def test_deleted_topic_is_given_up() -> None:
     assert member.epoch == 3
 
 
-def test_other_topics_do_not_matter() -> None:
-    """A topic that nobody is subscribed to changes no group."""
+def test_creating_an_unsubscribed_topic_does_not_change_the_group() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     written = len(desk.log)
@@ -259,8 +238,7 @@ def test_other_topics_do_not_matter() -> None:
     assert len(desk.log) == written
 
 
-def test_topics_are_looked_at_again_after_a_failover() -> None:
-    """The new coordinator notices partitions that were added during the failover."""
+def test_partitions_added_during_a_failover_are_assigned() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.counts = {"t": 5}
@@ -272,8 +250,7 @@ def test_topics_are_looked_at_again_after_a_failover() -> None:
 # --- static members ----------------------------------------------------------------------
 
 
-def test_static_member_that_will_be_back_keeps_its_share() -> None:
-    """Epoch -2: nobody else gets it, and the group epoch stays."""
+def test_static_member_keeps_its_partitions_during_a_temporary_leave() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a", instance_id="i"), desk.join_new("b")
     desk.settle_all(first, second)
@@ -287,8 +264,7 @@ def test_static_member_that_will_be_back_keeps_its_share() -> None:
     assert list(desk.consumers().members) == ["b", "c"]
 
 
-def test_static_member_in_use_is_not_replaced() -> None:
-    """Two consumers with one instance id: the second is refused until the first leaves."""
+def test_join_with_an_instance_id_in_use_gets_unreleased_instance_id() -> None:
     desk = ConsumerDesk()
     desk.join_new("a", instance_id="i")
     refused = desk.refusal(
@@ -298,7 +274,6 @@ def test_static_member_in_use_is_not_replaced() -> None:
 
 
 def test_replaced_static_member_is_fenced() -> None:
-    """Its heartbeats, and its leaving."""
     desk = ConsumerDesk()
     first = desk.join_new("a", instance_id="i")
     first.leave(-2)
@@ -308,16 +283,14 @@ def test_replaced_static_member_is_fenced() -> None:
     assert desk.refusal("a", 1, instance_id="j") == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_static_member_that_leaves_for_good_is_gone() -> None:
-    """Epoch -1."""
+def test_static_member_leaving_with_epoch_minus_one_is_removed() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", instance_id="i")
     first.leave()
     assert desk.state() == "Empty"
 
 
-def test_static_member_back_with_another_subscription_moves_the_group_epoch() -> None:
-    """It is the same member, who wants something else."""
+def test_static_member_rejoining_with_a_new_subscription_is_reassigned() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, u=1)
     first = desk.join_new("a", instance_id="i")
@@ -330,8 +303,7 @@ def test_static_member_back_with_another_subscription_moves_the_group_epoch() ->
 # --- classic groups ----------------------------------------------------------------------
 
 
-def test_empty_classic_group_becomes_one_of_the_consumer_protocol() -> None:
-    """Its offsets stay."""
+def test_empty_classic_group_becomes_a_consumer_group_and_keeps_its_offsets() -> None:
     desk = ConsumerDesk()
     desk.commit(7)
     member = desk.join_new("a")
@@ -340,8 +312,7 @@ def test_empty_classic_group_becomes_one_of_the_consumer_protocol() -> None:
     assert desk.coordinator.group("g") is None
 
 
-def test_offsets_alone_make_no_record_of_a_group() -> None:
-    """After a failover the group that holds them is there, and is replaced likewise."""
+def test_offsets_only_classic_group_stays_replaced_after_failover() -> None:
     desk = ConsumerDesk()
     desk.commit(7)
     desk.join_new("a")
@@ -350,8 +321,7 @@ def test_offsets_alone_make_no_record_of_a_group() -> None:
     assert desk.committed() == 7
 
 
-def test_commits_need_the_epoch_of_the_member() -> None:
-    """STALE_MEMBER_EPOCH: the member looks up its epoch and tries again."""
+def test_offset_commit_validates_the_member_epoch() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     assert desk.commit_as("a", 2, 5) == ErrorCode.NONE
@@ -365,7 +335,7 @@ def test_commits_need_the_epoch_of_the_member() -> None:
     assert desk.commit_as("", -1, 8) == ErrorCode.NONE
 
 
-def test_commits_in_an_older_epoch_need_a_partition_of_that_epoch() -> None:
+def test_old_epoch_commit_is_accepted_only_for_partitions_owned_since_then() -> None:
     """A rebalance that leaves a partition where it is does not refuse its commits (KIP-1251)."""
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
@@ -401,7 +371,7 @@ def test_assignments_are_computed_at_most_once_per_interval() -> None:
     assert desk.join_new("e").epoch == third.epoch + 2
 
 
-def test_changed_preference_for_an_assignor_moves_the_group_epoch() -> None:
+def test_changed_preferred_assignor_bumps_the_group_epoch() -> None:
     """Kafka 4.2 and later compute a new assignment for it."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
@@ -411,8 +381,7 @@ def test_changed_preference_for_an_assignor_moves_the_group_epoch() -> None:
     assert desk.consumers().epoch == 3
 
 
-def test_current_assignment_and_epoch_come_last_in_their_turn() -> None:
-    """A replaced member's tombstones stand before the records of the new one."""
+def test_replaced_members_tombstones_precede_the_new_members_records() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", instance_id="i")
     first.leave(-2)
@@ -424,8 +393,7 @@ def test_current_assignment_and_epoch_come_last_in_their_turn() -> None:
     assert not any(isinstance(record, GroupEpoch) for record in log)
 
 
-def test_times_of_a_group_are_its_own_where_it_has_any() -> None:
-    """consumer.heartbeat.interval.ms and consumer.session.timeout.ms of the group."""
+def test_group_config_overrides_heartbeat_interval_and_session_timeout() -> None:
     desk = ConsumerDesk()
     desk.coordinator.on_times({"g": GroupTimes(50_000, 7_000)})
     answer = desk.send("a", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={})
@@ -461,5 +429,5 @@ def _calls_of_a_heartbeat(members: int) -> int:
 
 
 def test_heartbeat_costs_the_same_in_a_group_of_any_size() -> None:
-    """Members send many of them, so the work of a group would grow with their square."""
+    """Otherwise the total work would grow quadratically with the group size."""
     assert _calls_of_a_heartbeat(20) == _calls_of_a_heartbeat(2)

@@ -17,8 +17,7 @@ def expressions(desk: ConsumerDesk) -> dict[str, tuple[str, ...]]:
     return {regex: each.topics for regex, each in desk.consumers().expressions.items()}
 
 
-def test_topics_come_with_the_heartbeat_after_the_resolution() -> None:
-    """The first answer does not wait for it."""
+def test_regex_topics_are_assigned_at_the_heartbeat_after_resolution() -> None:
     desk = ConsumerDesk()
     desk.topics(t=2, tt=1, u=1)
     member = desk.join_new("a", **REGEX)
@@ -29,8 +28,7 @@ def test_topics_come_with_the_heartbeat_after_the_resolution() -> None:
     assert (member.epoch, member.has) == (2, {"t": (0, 1), "tt": (0,)})
 
 
-def test_whole_names_are_matched() -> None:
-    """A part of a name is no match."""
+def test_regex_must_match_the_whole_topic_name() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, at=1, ta=1)
     desk.join_new("a", topics=None, regex="t")
@@ -38,8 +36,7 @@ def test_whole_names_are_matched() -> None:
     assert expressions(desk) == {"t": ("t",)}
 
 
-def test_names_and_expressions_add_up() -> None:
-    """A topic that is meant twice is one."""
+def test_subscription_is_the_union_of_topic_names_and_regex() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, u=1)
     member = desk.join_new("a", topics=("t", "u"), regex="t")
@@ -48,8 +45,7 @@ def test_names_and_expressions_add_up() -> None:
     assert member.has == {"t": (0,), "u": (0,)}
 
 
-def test_new_topics_are_found_after_a_while() -> None:
-    """Expressions of a group are resolved every ten seconds at most."""
+def test_regex_picks_up_new_topics_at_most_every_ten_seconds() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a", **REGEX)
     desk.advance(0)
@@ -66,8 +62,7 @@ def test_new_topics_are_found_after_a_while() -> None:
     assert member.has == {"t": (0, 1, 2, 3), "tt": (0,)}
 
 
-def test_deleted_topics_are_given_up_at_once() -> None:
-    """That a topic is gone shows in the hash, whatever expressions still say."""
+def test_deleted_topic_is_revoked_before_the_regex_is_resolved_again() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, tt=1)
     member = desk.join_new("a", **REGEX)
@@ -78,8 +73,7 @@ def test_deleted_topics_are_given_up_at_once() -> None:
     assert member.has == {"t": (0,)}
 
 
-def test_second_member_with_the_same_expression_shares_its_topics_at_once() -> None:
-    """It is resolved already."""
+def test_second_member_reuses_the_resolved_regex() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", **REGEX)
     desk.advance(0)
@@ -90,8 +84,7 @@ def test_second_member_with_the_same_expression_shares_its_topics_at_once() -> N
     assert second.has == {"t": (2, 3)}
 
 
-def test_expression_nobody_has_any_more_is_forgotten() -> None:
-    """A member changes its mind."""
+def test_regex_without_subscribers_is_deleted() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a", **REGEX)
     desk.advance(0)
@@ -101,8 +94,7 @@ def test_expression_nobody_has_any_more_is_forgotten() -> None:
     assert expressions(desk) == {}
 
 
-def test_unresolved_expression_is_resolved_by_another_coordinator() -> None:
-    """The one who was asked has failed over before it got to it."""
+def test_pending_regex_is_resolved_after_failover() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a", **REGEX)
     desk.fail_over()
@@ -112,8 +104,7 @@ def test_unresolved_expression_is_resolved_by_another_coordinator() -> None:
     assert member.has == {"t": (0, 1, 2, 3)}
 
 
-def test_expressions_are_resolved_anew_now_and_then() -> None:
-    """group.consumer.regex.refresh.interval.ms."""
+def test_regex_is_resolved_again_after_the_refresh_interval() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a", **REGEX)
     desk.advance(0)
@@ -128,8 +119,7 @@ def test_expressions_are_resolved_anew_now_and_then() -> None:
 @pytest.mark.parametrize(
     "regex", ["[a", "(", "a**", "*", r"(a)\1", "(?=a)b", "(?<!a)b", "a++", "(?P=n)", "(?>a)"]
 )
-def test_what_is_no_expression_of_re2_is_refused(regex: str) -> None:
-    """An expression that RE2 rejects is refused, even if Python would accept it."""
+def test_invalid_re2_regex_is_rejected(regex: str) -> None:
     with pytest.raises(KafkaError) as refused:
         check_expression(regex)
     assert refused.value.code == ErrorCode.INVALID_REGULAR_EXPRESSION
@@ -139,6 +129,5 @@ def test_what_is_no_expression_of_re2_is_refused(regex: str) -> None:
 @pytest.mark.parametrize(
     "regex", ["", "a|b", "a+?", r"a\.b", "[a-z]+", "(?i)a", r"\\1", "a{2,3}"]
 )
-def test_common_expressions_are_taken(regex: str) -> None:
-    """Expressions that are valid in both RE2 and Python are accepted."""
+def test_valid_re2_regex_is_accepted(regex: str) -> None:
     check_expression(regex)

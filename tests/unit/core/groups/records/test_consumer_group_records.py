@@ -185,7 +185,7 @@ PARTITION_METADATA = "000002112233445566778899aabbccddeeff0004666f6f000000030100
 @pytest.mark.parametrize(
     ("record", "key", "value"), [each[1:] for each in KAFKAS], ids=[each[0] for each in KAFKAS]
 )
-def test_bytes_are_those_of_apache_kafka(
+def test_record_encoding_matches_kafka(
     record: ConsumerRecord, key: str, value: str | None
 ) -> None:
     """Records encode to the bytes that Kafka 4.1 writes, and decode from them."""
@@ -194,15 +194,15 @@ def test_bytes_are_those_of_apache_kafka(
     assert decode_record(bytes.fromhex(key), value_bytes) == record
 
 
-def test_topics_that_kafka_4_0_wrote_are_kept_as_they_are() -> None:
-    """Nobody reads them any more; they are there to be deleted."""
+def test_kafka_4_0_partition_metadata_round_trips_as_opaque_bytes() -> None:
+    """The coordinator only needs to delete these records."""
     key, value = bytes.fromhex("0004000167"), bytes.fromhex(PARTITION_METADATA)
     record = decode_record(key, value)
     assert record == PartitionMetadata("g", value)
     assert encode_record(record) == (key, value)
 
 
-def test_partitions_are_read_in_one_form() -> None:
+def test_decoded_partitions_are_merged_and_sorted() -> None:
     """Kafka writes them in any order, and they compare regardless of it."""
     topic = FIRST.bytes.hex()
     value = f"000003{topic}0300000002000000010" + f"0{topic}02000000000000"
@@ -211,10 +211,9 @@ def test_partitions_are_read_in_one_form() -> None:
 
 
 @given(st.sampled_from(KAFKAS), st.data())
-def test_cut_bytes_are_refused(
+def test_truncated_record_value_is_rejected(
     case: tuple[str, ConsumerRecord, str, str | None], data: st.DataObject
 ) -> None:
-    """A value that ends too early is no record."""
     _, record, key, value = case
     if value is None or isinstance(record, PartitionMetadata):
         return
@@ -224,7 +223,6 @@ def test_cut_bytes_are_refused(
         decode_record(bytes.fromhex(key), whole[:size])
 
 
-def test_versions_of_the_future_are_refused() -> None:
-    """A value of version 1 may hold anything."""
+def test_unknown_value_version_is_rejected() -> None:
     with pytest.raises(BrokerBug):
         decode_record(bytes.fromhex("0003000167"), bytes.fromhex("00010000000700"))

@@ -76,7 +76,7 @@ KAFKAS: list[tuple[str, GroupRecord, str, str | None]] = [
 
 
 @pytest.mark.parametrize(("record", "key", "value"), [each[1:] for each in KAFKAS])
-def test_bytes_are_those_of_apache_kafka(
+def test_record_encoding_matches_kafka(
     record: GroupRecord, key: str, value: str | None
 ) -> None:
     """Records encode to the bytes that Kafka 4.4 writes, and decode from them."""
@@ -85,8 +85,7 @@ def test_bytes_are_those_of_apache_kafka(
     assert decode_record(bytes.fromhex(key), value_bytes) == record
 
 
-def test_older_versions_are_read() -> None:
-    """A log can have records of older releases: version 0 of both values, 3 of offsets."""
+def test_older_record_versions_are_decoded() -> None:
     key = bytes.fromhex(OFFSET_KEY)
     offset = bytes.fromhex("0000000000000000002a00046e6f74650000018bcfe56800")
     want = CommittedOffset(42, -1, "note", STAMP_MS)
@@ -105,7 +104,7 @@ def test_older_versions_are_read() -> None:
     assert decode_record(b"\0\2\0\1g", group) == GroupMetadata("g", stored)
 
 
-def test_kinds_of_other_protocols_are_passed_over() -> None:
+def test_unknown_record_type_is_skipped() -> None:
     """Records of later releases belong to groups that are not known here."""
     assert decode_record(b"\0\x63\0\1g", b"\0\0\0\0\0\1") is None
 
@@ -121,15 +120,14 @@ def test_kinds_of_other_protocols_are_passed_over() -> None:
         (bytes.fromhex(OFFSET_KEY), b"\0\3\0\0"),
     ],
 )
-def test_what_is_no_record_is_a_bug(key: bytes | None, value: bytes | None) -> None:
-    """Nobody but coordinators writes there: anything else is a broken invariant."""
+def test_malformed_record_raises_broker_bug(key: bytes | None, value: bytes | None) -> None:
+    """Only coordinators write to this topic, so a malformed record breaks an invariant."""
     with pytest.raises(BrokerBug):
         decode_record(key, value)
 
 
 @given(st.binary(max_size=80), st.binary(max_size=80) | st.none())
 def test_arbitrary_bytes_are_read_or_refused(key: bytes, value: bytes | None) -> None:
-    """Nothing but a record, None or BrokerBug comes of any bytes."""
     try:
         decode_record(key, value)
     except BrokerBug:

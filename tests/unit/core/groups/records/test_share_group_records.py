@@ -66,7 +66,7 @@ KAFKAS: list[tuple[ShareGroupRecord, str, str]] = [
 
 
 @pytest.mark.parametrize(("record", "key", "value"), KAFKAS)
-def test_records_are_kafkas(record: ShareGroupRecord, key: str, value: str) -> None:
+def test_record_encoding_matches_kafka(record: ShareGroupRecord, key: str, value: str) -> None:
     """Records match Kafka's, except for the assignment state, which share groups do not use."""
     raw = bytes.fromhex(key), bytes.fromhex(value)
     assert encode_record(record) == raw
@@ -74,8 +74,7 @@ def test_records_are_kafkas(record: ShareGroupRecord, key: str, value: str) -> N
 
 
 @pytest.mark.parametrize("key", dict.fromkeys(key for _, key, _ in KAFKAS))
-def test_tombstones_name_what_they_delete(key: str) -> None:
-    """A key alone is read back as it was written."""
+def test_tombstone_round_trips(key: str) -> None:
     record = decode_record(bytes.fromhex(key), None)
     assert record is not None
     assert record.value is None

@@ -112,8 +112,7 @@ KAFKAS: list[tuple[StreamsRecord, str, str]] = [
 
 
 @pytest.mark.parametrize(("record", "key", "value"), KAFKAS)
-def test_records_are_kafkas(record: StreamsRecord, key: str, value: str) -> None:
-    """In both directions."""
+def test_record_encoding_matches_kafka(record: StreamsRecord, key: str, value: str) -> None:
     raw = bytes.fromhex(key), bytes.fromhex(value)
     found_key, found_value = encode_record(record)
     assert (found_key.hex(), found_value.hex() if found_value else None) == (key, value)
@@ -121,16 +120,14 @@ def test_records_are_kafkas(record: StreamsRecord, key: str, value: str) -> None
 
 
 @pytest.mark.parametrize("key", dict.fromkeys(key for _, key, _ in KAFKAS))
-def test_tombstones_name_what_they_delete(key: str) -> None:
-    """A key alone is read back as it was written."""
+def test_tombstone_round_trips(key: str) -> None:
     record = decode_record(bytes.fromhex(key), None)
     assert record is not None
     assert record.value is None
     assert encode_record(record) == (bytes.fromhex(key), None)
 
 
-def test_a_whole_topology_survives() -> None:
-    """With joins and expressions."""
+def test_topology_with_copartition_groups_and_regexes_round_trips() -> None:
     part = Subtopology(
         "0",
         ("a", "b"),

@@ -1,4 +1,4 @@
-"""What a member of a share group hears, and what the coordinator makes of it."""
+"""ShareGroupHeartbeat: membership, assignment and the initialization of share state."""
 
 from __future__ import annotations
 
@@ -39,11 +39,11 @@ class ShareDesk(ConsumerDesk):
         return answer
 
     def enter(self, member: str, *topics: str) -> ShareHeartbeatAnswer:
-        """Join, subscribed to `t` or to what is named."""
+        """Join with a subscription to the given topics, or to `t`."""
         return self.beat(member, 0, topic_names=topics or ("t",))
 
     def begin(self, partitions: Partitions, *, ok: bool = True) -> None:
-        """Let share state have begun, or not."""
+        """Report whether the initialization of share state succeeded."""
         self.run(
             lambda coordinator, now: share_state_begun(
                 coordinator.table, "g", partitions, ok=ok
@@ -56,7 +56,7 @@ class ShareDesk(ConsumerDesk):
 
 
 def joined(desk: ShareDesk) -> ErrorCode:
-    """Return what a member of the classic protocol hears."""
+    """Send a classic JoinGroup and return its error code."""
     answer: Deferred[JoinAnswer] = Deferred()
     command = JoinGroup(
         "g", "", None, "c", "/h", 10_000, 10_000, "consumer", protocols("range")
@@ -72,8 +72,7 @@ def refusal(call: Any) -> ErrorCode:
     return caught.value.code
 
 
-def test_state_begins_before_partitions_are_assigned() -> None:
-    """The first heartbeat asks for it, the next after that assigns."""
+def test_share_state_is_initialized_before_partitions_are_assigned() -> None:
     desk = ShareDesk()
     first = desk.enter("a")
     assert (first.member_epoch, first.assignment, first.initialize) == (2, {}, ALL)
@@ -84,8 +83,7 @@ def test_state_begins_before_partitions_are_assigned() -> None:
     assert desk.beat("a", 3).assignment is None
 
 
-def test_state_that_did_not_begin_is_asked_for_again() -> None:
-    """At once where that is known, after a while where nothing is heard."""
+def test_share_state_initialization_is_retried_after_failure_or_timeout() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL, ok=False)
@@ -94,8 +92,7 @@ def test_state_that_did_not_begin_is_asked_for_again() -> None:
     assert desk.beat("a", 2).initialize == ALL
 
 
-def test_members_read_the_same_partition_at_once() -> None:
-    """Nobody waits until another has given something up."""
+def test_partition_is_assigned_to_several_members_without_revocation() -> None:
     desk = ShareDesk()
     desk.topics(t=1)
     desk.enter("a")
@@ -104,8 +101,7 @@ def test_members_read_the_same_partition_at_once() -> None:
     assert desk.enter("b").assignment == {T: (0,)}
 
 
-def test_new_partitions_begin_and_are_assigned() -> None:
-    """Only what is new is begun."""
+def test_new_partitions_are_initialized_and_assigned() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -116,8 +112,7 @@ def test_new_partitions_begin_and_are_assigned() -> None:
     assert desk.beat("a", 4).assignment == {T: (0, 1, 2, 3, 4)}
 
 
-def test_who_leaves_or_is_silent_is_out() -> None:
-    """The others read all that is left with their next heartbeat."""
+def test_member_is_removed_on_leave_or_session_expiry() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -131,8 +126,8 @@ def test_who_leaves_or_is_silent_is_out() -> None:
     assert desk.coordinator.describe_share_group("g")[0].state_name == "Empty"
 
 
-def test_a_member_speaks_in_its_epoch_or_the_one_before() -> None:
-    """An answer may have been lost; any other epoch is fenced."""
+def test_only_the_current_and_previous_member_epochs_are_accepted() -> None:
+    """The response with the current epoch may have been lost."""
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -154,15 +149,15 @@ def test_a_member_speaks_in_its_epoch_or_the_one_before() -> None:
         ("a", 0, {"topic_names": ("t",), "rack_id": " "}),
     ],
 )
-def test_what_says_nothing_is_refused(member: str, epoch: int, more: dict[str, Any]) -> None:
-    """Before any group is looked for."""
+def test_invalid_heartbeat_gets_invalid_request(
+    member: str, epoch: int, more: dict[str, Any]
+) -> None:
     desk = ShareDesk()
     code = refusal(lambda: desk.beat(member, epoch, **more))
     assert code is ErrorCode.INVALID_REQUEST
 
 
-def test_a_group_is_of_one_kind() -> None:
-    """Members and commits of other protocols are refused, and share members elsewhere."""
+def test_share_and_classic_groups_reject_each_others_requests() -> None:
     desk = ShareDesk()
     assert refusal(lambda: desk.beat("a", 1)) is ErrorCode.GROUP_ID_NOT_FOUND
     desk.enter("a")
@@ -177,8 +172,7 @@ def test_a_group_is_of_one_kind() -> None:
     assert code is ErrorCode.GROUP_ID_NOT_FOUND
 
 
-def test_a_member_joins_again_at_any_time() -> None:
-    """It gets its assignment once more."""
+def test_rejoining_member_gets_its_assignment_again() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -186,8 +180,7 @@ def test_a_member_joins_again_at_any_time() -> None:
     assert desk.enter("a").assignment == ALL
 
 
-def test_assignments_wait_for_their_interval() -> None:
-    """Members that join meanwhile get theirs after it (KIP-1263)."""
+def test_new_assignment_waits_for_the_assignment_interval() -> None:
     desk = ShareDesk()
     desk.limits = replace(
         desk.limits, share=replace(desk.limits.share, assignment_interval_ms=1_000)
@@ -201,8 +194,7 @@ def test_assignments_wait_for_their_interval() -> None:
     assert desk.beat("a", 2).assignment == ALL
 
 
-def test_a_full_group_takes_nobody_in() -> None:
-    """group.share.max.size is for who is new."""
+def test_full_group_rejects_a_new_member() -> None:
     desk = ShareDesk()
     desk.limits = replace(desk.limits, share=replace(desk.limits.share, max_size=1))
     desk.fail_over()
@@ -211,8 +203,7 @@ def test_a_full_group_takes_nobody_in() -> None:
     desk.beat("a", 2)
 
 
-def test_a_new_coordinator_goes_on() -> None:
-    """With members, targets and state as they were."""
+def test_share_group_survives_failover() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -225,7 +216,6 @@ def test_a_new_coordinator_goes_on() -> None:
 
 
 def test_only_an_empty_group_is_deleted() -> None:
-    """With the state it has; and topics that are gone are forgotten before."""
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
@@ -244,8 +234,7 @@ def test_only_an_empty_group_is_deleted() -> None:
     assert desk.coordinator.list_groups() == ()
 
 
-def test_silent_member_is_out_as_soon_as_the_log_takes_it() -> None:
-    """A failed write leaves the member in the group until its expiry can be written."""
+def test_session_expiry_is_retried_after_a_failed_write() -> None:
     desk = ShareDesk()
     epoch = desk.enter("a").member_epoch
     desk.refuse = ErrorCode.NOT_ENOUGH_REPLICAS

@@ -1,4 +1,4 @@
-"""A consumer group as a fold of its records."""
+"""Rebuilding a consumer group by replaying its records."""
 
 from __future__ import annotations
 
@@ -38,8 +38,7 @@ def folded(*records: ConsumerRecord) -> dict[str, ConsumerGroup]:
     return groups
 
 
-def test_any_record_makes_its_group() -> None:
-    """Whichever comes first."""
+def test_replaying_any_record_creates_its_group() -> None:
     for record in (
         GroupEpoch("g", StoredEpoch(1)),
         MemberMetadata("g", "m", ABOUT),
@@ -61,15 +60,15 @@ def test_any_record_makes_its_group() -> None:
         TargetEpoch("g", None),
     ],
 )
-def test_tombstone_of_what_is_not_there_says_nothing(record: ConsumerRecord) -> None:
+def test_tombstone_for_a_missing_group_is_ignored(record: ConsumerRecord) -> None:
     """It may be replayed twice, or come first in a log whose beginning is gone."""
     assert folded(record) == {}
     groups = folded(GroupEpoch("h", StoredEpoch(1)), record)
     assert list(groups) == ["h"]
 
 
-def test_partition_of_two_is_the_later_ones() -> None:
-    """A log may lack the last word of the former one; and be rid of it once that one is out."""
+def test_partition_assigned_twice_belongs_to_the_later_member() -> None:
+    """The log may lack the record in which the earlier owner released the partition."""
     both = (CurrentAssignment("g", "a", OWNS_0), CurrentAssignment("g", "b", OWNS_0))
     group = folded(*both)["g"]
     [place] = group.owners
@@ -80,7 +79,7 @@ def test_partition_of_two_is_the_later_ones() -> None:
     assert group.owners == {}
 
 
-def test_member_that_only_describes_itself_anew_claims_nothing() -> None:
+def test_member_metadata_record_does_not_reclaim_partitions() -> None:
     """A metadata record claims no partitions, because its old assignment may be stale."""
     group = folded(
         GroupEpoch("g", StoredEpoch(2)),
@@ -93,8 +92,7 @@ def test_member_that_only_describes_itself_anew_claims_nothing() -> None:
     group.check_invariants()
 
 
-def test_member_that_goes_with_its_assignment_left_is_a_bug() -> None:
-    """Its tombstones come in an order."""
+def test_member_tombstone_before_its_assignment_tombstone_raises_broker_bug() -> None:
     with pytest.raises(BrokerBug):
         folded(
             MemberMetadata("g", "m", ABOUT),
@@ -103,20 +101,17 @@ def test_member_that_goes_with_its_assignment_left_is_a_bug() -> None:
         )
 
 
-def test_deleted_group_with_members_is_a_bug() -> None:
-    """It is deleted last."""
+def test_group_tombstone_with_remaining_members_raises_broker_bug() -> None:
     with pytest.raises(BrokerBug):
         folded(MemberMetadata("g", "m", ABOUT), GroupEpoch("g", None))
 
 
-def test_state_of_a_newer_release_is_kept_as_unknown() -> None:
-    """The member is fenced when it comes."""
+def test_unrecognized_member_state_is_loaded_as_unknown() -> None:
     groups = folded(CurrentAssignment("g", "m", StoredAssignment(1, 0, 9, {}, {})))
     assert groups["g"].members["m"].state.name == "UNKNOWN"
 
 
 def test_tombstones_delete_the_group_when_replayed() -> None:
-    """All of it, with expressions and what Kafka 4.0 wrote."""
     desk = ConsumerDesk()
     first = desk.join_new("a", regex="t.*")
     desk.join_new("b")
@@ -126,8 +121,7 @@ def test_tombstones_delete_the_group_when_replayed() -> None:
     assert folded(*desk.consumer_log(), *group.tombstones()) == {}
 
 
-def test_records_of_kafka_4_0_about_topics_are_deleted() -> None:
-    """With the next change of the group's topics."""
+def test_kafka_4_0_partition_metadata_is_deleted_at_the_next_heartbeat() -> None:
     desk = ConsumerDesk()
     member = desk.join_new("a")
     desk.log.append(PartitionMetadata("g", b"\0\0\1\0"))
@@ -138,8 +132,7 @@ def test_records_of_kafka_4_0_about_topics_are_deleted() -> None:
     assert not desk.consumers().has_partition_metadata
 
 
-def test_group_is_what_its_log_says() -> None:
-    """A coordinator that replays the log has the same group as the one that wrote it."""
+def test_replayed_group_equals_the_original() -> None:
     desk = ConsumerDesk()
     first, second = desk.join_new("a", instance_id="i"), desk.join_new("b", regex="t")
     desk.advance(0)
@@ -155,8 +148,7 @@ def test_group_is_what_its_log_says() -> None:
     assert second.epoch == 3
 
 
-def test_offsets_are_for_members_in_their_epoch() -> None:
-    """Fetching them as well, where a member says who it is."""
+def test_offset_fetch_validates_member_id_and_epoch() -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
     check = desk.coordinator.check_fetch

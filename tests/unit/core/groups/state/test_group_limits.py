@@ -1,4 +1,4 @@
-"""What `group.consumer.*` says, and what does not fit together."""
+"""Parsing and validation of the `group.consumer.*` configs."""
 
 from __future__ import annotations
 
@@ -16,8 +16,7 @@ def limits(**config: str | int) -> ConsumerLimits:
     return ConsumerLimits.of(BrokerConfig.parse(1, given))
 
 
-def test_defaults_are_kafkas() -> None:
-    """Of Apache Kafka 4.4."""
+def test_consumer_group_defaults_match_kafka() -> None:
     assert limits() == ConsumerLimits(
         session_timeout_ms=45_000,
         heartbeat_interval_ms=5_000,
@@ -39,8 +38,7 @@ def test_defaults_are_kafkas() -> None:
         ("bidirectional", (True, True)),
     ],
 )
-def test_policy_is_read_in_any_case(policy: str, want: tuple[bool, bool]) -> None:
-    """Up, down, both, none."""
+def test_migration_policy_is_case_insensitive(policy: str, want: tuple[bool, bool]) -> None:
     found = limits(migration_policy=policy)
     assert (found.upgrades, found.downgrades) == want
 
@@ -63,8 +61,7 @@ def test_assignors_keep_their_order() -> None:
         {"assignors": "mine"},
     ],
 )
-def test_what_does_not_fit_is_refused(config: dict[str, str | int]) -> None:
-    """Kafka does not start either."""
+def test_inconsistent_consumer_group_configs_are_rejected(config: dict[str, str | int]) -> None:
     with pytest.raises(ConfigError):
         limits(**config)
 

@@ -8,8 +8,7 @@ from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.groups.state.group_limits import ShareGroupLimits
 
 
-def test_defaults_are_kafkas() -> None:
-    """Nine heartbeats to a session, as in Kafka 4.1."""
+def test_share_group_defaults_match_kafka() -> None:
     limits = ShareGroupLimits.of(BrokerConfig.parse(1, {}))
     assert (limits.session_timeout_ms, limits.heartbeat_interval_ms) == (45_000, 5_000)
     assert limits.max_size == 200
@@ -26,7 +25,6 @@ def test_defaults_are_kafkas() -> None:
         {"group.share.assignors": "range"},
     ],
 )
-def test_what_does_not_fit_together_is_refused(config: dict[str, str | int]) -> None:
-    """A broker does not start with it, as in Kafka."""
+def test_inconsistent_share_group_configs_are_rejected(config: dict[str, str | int]) -> None:
     with pytest.raises(ConfigError):
         ShareGroupLimits.of(BrokerConfig.parse(1, config))

@@ -1,4 +1,4 @@
-"""Deadlines with a name."""
+"""The group coordinator's timers."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from minikafka.core.groups.state.group_timers import RETRY_MS, Action, Timers
 
 
 def noting(seen: list[str], name: str) -> Action:
-    """Return an action that says that it was due."""
+    """Return an action that appends its name to `seen`."""
 
     def act(now: Moment) -> Decision[None]:
         seen.append(name)
@@ -18,13 +18,12 @@ def noting(seen: list[str], name: str) -> Action:
 
 
 def due(timers: Timers, now_ms: int) -> None:
-    """Let everything happen that is due."""
+    """Fire all timers that are due."""
     while (action := timers.take_due(now_ms)) is not None:
         action(Moment(now_ms, now_ms))
 
 
-def test_what_is_due_comes_by_deadline_then_by_age() -> None:
-    """Never before its time."""
+def test_timers_fire_by_deadline_then_in_scheduling_order() -> None:
     timers, seen = Timers(), list[str]()
     for name, deadline_ms in (("late", 9), ("first", 5), ("second", 5)):
         timers.schedule((name,), deadline_ms, noting(seen, name))
@@ -34,8 +33,7 @@ def test_what_is_due_comes_by_deadline_then_by_age() -> None:
     assert (seen, timers.next_deadline_ms()) == (["first", "second"], 9)
 
 
-def test_key_has_one_deadline() -> None:
-    """A later one takes the place of the earlier, also where it is sooner."""
+def test_rescheduling_a_key_replaces_its_deadline() -> None:
     timers, seen = Timers(), list[str]()
     for deadline_ms in (5, 9, 7):
         timers.schedule(("k",), deadline_ms, noting(seen, str(deadline_ms)))
@@ -45,8 +43,7 @@ def test_key_has_one_deadline() -> None:
     assert (seen, timers.next_deadline_ms()) == (["7"], None)
 
 
-def test_nothing_is_due_for_a_key_that_was_cancelled() -> None:
-    """Twice is once."""
+def test_cancelled_timer_does_not_fire() -> None:
     timers, seen = Timers(), list[str]()
     timers.schedule(("k",), 5, noting(seen, "k"))
     timers.cancel(("k",))
@@ -55,8 +52,8 @@ def test_nothing_is_due_for_a_key_that_was_cancelled() -> None:
     assert (seen, timers.next_deadline_ms()) == ([], None)
 
 
-def test_deadline_that_is_put_off_again_and_again_leaves_little_behind() -> None:
-    """A member that commits a thousand times a second has one session."""
+def test_repeated_rescheduling_keeps_the_heap_small() -> None:
+    """A member that commits often can extend its session a thousand times a second."""
     timers, seen = Timers(), list[str]()
     for number in range(10_000):
         timers.schedule(("k",), number, noting(seen, str(number)))
@@ -65,8 +62,7 @@ def test_deadline_that_is_put_off_again_and_again_leaves_little_behind() -> None
     assert seen == ["9999"]
 
 
-def test_what_the_log_does_not_take_is_due_again() -> None:
-    """Until it does; and not where something else has become due for the key meanwhile."""
+def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
     timers = Timers()
 
     def fail_at(now_ms: int) -> None:
@@ -89,8 +85,7 @@ def test_what_the_log_does_not_take_is_due_again() -> None:
     assert timers.next_deadline_ms() == 9_999
 
 
-def test_what_was_taken_or_says_nothing_is_done() -> None:
-    """Nothing is due after it."""
+def test_timer_is_not_retried_after_a_successful_or_empty_write() -> None:
     timers = Timers()
     timers.schedule_until_taken(("k",), 5, lambda now: Decision(("record",), None))
     timers.schedule_until_taken(("n",), 5, lambda now: NOTHING)

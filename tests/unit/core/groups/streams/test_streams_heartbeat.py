@@ -76,8 +76,7 @@ def test_tasks_wait_for_internal_topics() -> None:
     assert (len(thread.owned.active), thread.statuses, desk.state()) == (6, (), "Stable")
 
 
-def test_a_missing_source_topic_takes_all_tasks_away() -> None:
-    """They come back with the topic."""
+def test_missing_source_topic_revokes_all_tasks_until_it_returns() -> None:
     desk = StreamsDesk()
     thread = desk.thread("a")
     desk.topics(words=2, counts=2)
@@ -90,8 +89,7 @@ def test_a_missing_source_topic_takes_all_tasks_away() -> None:
     assert thread.owned.active == ALL
 
 
-def test_the_first_assignment_waits_for_more_members() -> None:
-    """As long as the initial delay."""
+def test_first_assignment_waits_for_the_initial_delay() -> None:
     desk = StreamsDesk(initial_delay_ms=3_000)
     first, second = desk.thread("a"), desk.thread("b")
     assert first.statuses == second.statuses == (StatusCode.ASSIGNMENT_DELAYED,)
@@ -103,8 +101,7 @@ def test_the_first_assignment_waits_for_more_members() -> None:
     assert len(first.owned.active) == len(second.owned.active) == 2
 
 
-def test_assignments_keep_their_interval() -> None:
-    """A member that joins at once after an assignment waits for the next one."""
+def test_new_assignment_waits_for_the_assignment_interval() -> None:
     desk = StreamsDesk(assignment_interval_ms=1_000)
     first, second = desk.thread("a"), desk.thread("b")
     assert second.statuses == (StatusCode.ASSIGNMENT_DELAYED,)
@@ -130,8 +127,7 @@ def test_standby_tasks_are_in_another_process() -> None:
         assert len(held) == len(set(held))
 
 
-def test_members_that_vanish_lose_their_tasks() -> None:
-    """After their session, or after the time to revoke tasks."""
+def test_tasks_of_an_expired_member_are_reassigned() -> None:
     desk = StreamsDesk()
     first, second = desk.thread("a"), desk.thread("b")
     first.beat()
@@ -172,7 +168,6 @@ def test_a_static_member_keeps_its_tasks() -> None:
 
 
 def test_instance_id_is_free_after_its_member_took_another() -> None:
-    """The group keeps no id of a member that is gone."""
     desk = StreamsDesk()
     desk.thread("a", instance_id="old")
     desk.thread("a", instance_id="new").leave()
@@ -194,7 +189,6 @@ def test_one_member_can_stop_the_application() -> None:
 
 
 def test_endpoints_show_the_partitions_of_each_member() -> None:
-    """If the member does not have them yet."""
     desk = StreamsDesk()
     thread = desk.thread("a", endpoint=("host", 80))
     answer = thread.beat(endpoint_epoch=-1)
@@ -216,14 +210,14 @@ def test_endpoints_show_the_partitions_of_each_member() -> None:
         ({"topology": replace(COUNTING, epoch=1)}, ErrorCode.INVALID_REQUEST),
     ],
 )
-def test_invalid_members_cannot_join(fields: dict[str, object], error: ErrorCode) -> None:
+def test_invalid_join_gets_invalid_request(fields: dict[str, object], error: ErrorCode) -> None:
     """The last two would change the topology of the group."""
     desk = StreamsDesk()
     desk.thread("a")
     assert desk.refused(StreamsThread(desk, "b", "b").joining(**fields)) is error
 
 
-def test_epochs_fence_members() -> None:
+def test_only_the_current_and_previous_member_epochs_are_accepted() -> None:
     """The previous epoch is valid for a member that did not get the last response."""
     desk = StreamsDesk()
     first = desk.thread("a")
@@ -238,8 +232,7 @@ def test_epochs_fence_members() -> None:
     assert desk.refused(StreamsThread(desk, "x", "x").command(3)) is ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_offsets_are_committed_in_the_epoch_of_a_task() -> None:
-    """A member in an older epoch can commit a task that it had then, and no other."""
+def test_old_epoch_commit_is_accepted_only_for_tasks_owned_since_then() -> None:
     desk = StreamsDesk()
     first = desk.thread("a")
     joined = first.epoch

@@ -196,8 +196,7 @@ def test_reader_refuses_an_offset_beyond_its_segment_where_gaps_are_allowed() ->
 
 
 @pytest.mark.long
-def test_files_beside_the_records_are_built_again() -> None:
-    """Indexes, aborted transactions, producers and epochs all follow from the records."""
+def test_corrupt_index_snapshot_and_epoch_files_are_rebuilt() -> None:
     for seed in range(200):
         draws, disk = Random(seed), Disk(is_large=True)
         disk.fill()
@@ -212,7 +211,9 @@ def test_files_beside_the_records_are_built_again() -> None:
 
 
 @pytest.mark.parametrize("change", ["delete all", "flip", "cut", "delete"])
-def test_start_has_all_aborted_transactions_before_any_verification(change: str) -> None:
+def test_aborted_transactions_are_restored_at_startup_despite_damaged_indexes(
+    change: str,
+) -> None:
     """A read_committed consumer may fetch at once. The second start finds whole files."""
     for seed in range(40):
         draws, disk = Random(seed), Disk(is_large=True)
@@ -240,7 +241,7 @@ def test_start_has_all_aborted_transactions_before_any_verification(change: str)
 
 
 @pytest.mark.parametrize("is_clean", [False, True])
-def test_raised_epoch_at_the_end_of_a_file_does_not_spread_to_the_next_file(
+def test_corrupt_epoch_at_a_segment_end_does_not_invalidate_the_next_segment(
     is_clean: bool,
 ) -> None:
     """All later batches have a lower epoch, and are right."""
@@ -258,7 +259,7 @@ def test_raised_epoch_at_the_end_of_a_file_does_not_spread_to_the_next_file(
 
 @pytest.mark.parametrize("is_clean", [False, True])
 @pytest.mark.parametrize("position", [13, 15])
-def test_raised_epoch_before_a_file_that_the_start_does_not_read(
+def test_corrupt_epoch_is_detected_before_a_segment_that_startup_skips(
     is_clean: bool, position: int
 ) -> None:
     """A file of one batch has an empty index, so the start reads it; it skips the next file."""
@@ -283,7 +284,7 @@ def test_raised_epoch_before_a_file_that_the_start_does_not_read(
 
 
 @pytest.mark.slow
-def test_changed_topic_id_and_log_start_delete_nothing() -> None:
+def test_corrupt_topic_id_or_log_start_file_deletes_no_records() -> None:
     """A start refuses a file that it cannot trust, and names it."""
     for file in ("partition.metadata", "log-start-offset-checkpoint"):
         for position in range(45):
@@ -300,7 +301,7 @@ def test_changed_topic_id_and_log_start_delete_nothing() -> None:
             assert disk.log.all_bytes().endswith(whole)
 
 
-def test_value_that_looks_like_a_batch_is_not_taken_for_one() -> None:
+def test_recovery_does_not_mistake_a_record_value_for_a_batch() -> None:
     """A search for the next valid batch passes through the records."""
     disk = Disk(is_large=False)
     inner = batch_with(b"inner")
@@ -316,7 +317,6 @@ def test_value_that_looks_like_a_batch_is_not_taken_for_one() -> None:
 
 
 def test_abort_marker_in_a_hole_exposes_no_aborted_record() -> None:
-    """The next marker of the producer commits, and the producer waits for the copy."""
     disk = Disk(is_large=False)
     good = disk.fill()
     disk.stop()
@@ -332,7 +332,7 @@ def test_abort_marker_in_a_hole_exposes_no_aborted_record() -> None:
 
 
 @pytest.mark.parametrize("offset", [6, 9, 12, 15])
-def test_truncation_next_to_damage_ends_where_it_should(offset: int) -> None:
+def test_truncation_near_damage_ends_at_the_requested_offset(offset: int) -> None:
     """A follower in the ISR must not lose the offsets before the divergence."""
     for position in range(0, 900, 37):
         disk = Disk(is_large=True)
@@ -345,8 +345,7 @@ def test_truncation_next_to_damage_ends_where_it_should(offset: int) -> None:
         assert all(hole.end <= offset for hole in log.holes)
 
 
-def test_user_gives_up_the_records_by_deleting_the_damaged_bytes() -> None:
-    """Readers then get an empty batch, as after a compaction."""
+def test_deleting_the_damaged_file_replaces_the_hole_with_an_empty_batch() -> None:
     disk = Disk(is_large=False)
     disk.fill()
     disk.flip(FIRST, 70)
@@ -355,7 +354,7 @@ def test_user_gives_up_the_records_by_deleting_the_damaged_bytes() -> None:
     assert (first.record_count, first.next_offset, len(others)) == (0, 2, 31)
 
 
-def test_garbage_at_the_end_is_kept_beside_the_log() -> None:
+def test_trailing_garbage_is_moved_to_a_cut_file() -> None:
     """It has no offsets, so it makes no hole."""
     disk = Disk(is_large=False)
     disk.fill()

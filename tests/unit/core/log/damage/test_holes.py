@@ -1,4 +1,4 @@
-"""The files beside a log are the record of its holes."""
+"""The files that record the holes (damaged offset ranges) of a log."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import check_crc
 
 
-def test_holes_merge_shrink_and_end() -> None:
+def test_holes_merge_when_overlapping_and_shrink_when_filled_or_truncated() -> None:
     """The damaged bytes stay until the last offset of their file is filled or has left the log."""
     storage = MemoryStorage()
     for start, end in ((2, 6), (4, 9), (9, 12), (20, 30)):
@@ -32,8 +32,8 @@ def test_holes_merge_shrink_and_end() -> None:
     assert storage.size_bytes == 2
 
 
-def test_placeholders_keep_the_epochs() -> None:
-    """Followers compare their logs by them."""
+def test_placeholder_batches_keep_the_leader_epochs() -> None:
+    """Followers need the epochs to detect divergence."""
     found = list(placeholders(3, 12, EpochCache([(0, 0), (2, 5), (3, 12)])))
     assert [(each.base_offset, each.next_offset, each.leader_epoch) for each in found] == [
         (3, 5, 0),

@@ -14,8 +14,7 @@ from minikafka.core.log.files.unreadable_file import UnreadableFile
 ABORTED = [AbortedTransaction(7, 10, 14, 11), AbortedTransaction(8, 11, 20, 21)]
 
 
-def test_broken_files_are_refused() -> None:
-    """A wrong size, a wrong version, and markers in the wrong order."""
+def test_corrupt_transaction_index_is_rejected() -> None:
     data = encode_aborted_transactions(ABORTED)
     assert decode_aborted_transactions(data, "x") == ABORTED
     with pytest.raises(UnreadableFile, match=r"^x is damaged: it has 67 bytes"):

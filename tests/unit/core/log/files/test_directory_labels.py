@@ -1,4 +1,4 @@
-"""Labels of directories: what is refused."""
+"""Validation of partition.metadata files."""
 
 from __future__ import annotations
 
@@ -23,14 +23,12 @@ TOPIC_ID = UUID("0123456789abcdef0123456789abcdef")
     ],
 )
 def test_unknown_version_is_refused(text: str, reason: str) -> None:
-    """The error names the file."""
     with pytest.raises(UnreadableFile) as caught:
         decode_partition_metadata(text, "x")
     assert str(caught.value) == reason
 
 
-def test_broken_partition_metadata_are_refused() -> None:
-    """The topic id is missing, or is no id."""
+def test_partition_metadata_without_a_valid_topic_id_is_rejected() -> None:
     text = encode_partition_metadata(TOPIC_ID)
     assert decode_partition_metadata(text, "x") == TOPIC_ID
     for broken in ("version: 0\n", text[:-3]):

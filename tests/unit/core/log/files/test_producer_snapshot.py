@@ -14,8 +14,7 @@ from minikafka.core.log.files.unreadable_file import UnreadableFile
 PRODUCERS = [SnapshotProducer(7, 1, 9, 30, 4, 1_000, -1, 26)]
 
 
-def test_broken_snapshots_are_refused() -> None:
-    """Torn and changed files, and unknown versions."""
+def test_corrupt_producer_snapshot_is_rejected() -> None:
     data = encode_producer_snapshot(PRODUCERS)
     assert decode_producer_snapshot(data, "x") == PRODUCERS
     with pytest.raises(UnreadableFile, match=r"^x is damaged: it has only 9 bytes"):

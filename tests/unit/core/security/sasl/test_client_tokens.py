@@ -24,8 +24,7 @@ from tests.unit.core.security.sasl.test_scram_exchange import (
 NONCE = "rOprNGfwEbeRWgbNEkqO"
 
 
-def test_example_of_the_standard() -> None:
-    """RFC 7677, section 3."""
+def test_scram_client_matches_the_rfc_7677_example() -> None:
     client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
     assert next(client) == FIRST
     assert client.send(SERVER_FIRST) == f"{BARE_FINAL},p={PROOF}".encode()
@@ -37,7 +36,9 @@ def test_example_of_the_standard() -> None:
 @pytest.mark.parametrize(
     ("mechanism", "name"), [("SCRAM-SHA-256", "sha256"), ("SCRAM-SHA-512", "sha512")]
 )
-def test_broker_accepts_the_client(mechanism: str, name: str, by_token: bool) -> None:
+def test_scram_client_authenticates_with_the_broker(
+    mechanism: str, name: str, by_token: bool
+) -> None:
     """A name may have commas and equals signs; the broker learns of delegation tokens."""
     account = ScramAccount("owner", keys("pässword", name))
     accounts = {("a,b=", by_token): account}
@@ -67,8 +68,7 @@ def test_invalid_challenge_gets_no_proof(challenge: bytes) -> None:
         client.send(challenge)
 
 
-def test_broker_without_the_credential_is_refused() -> None:
-    """The last token of the broker is its proof."""
+def test_scram_client_rejects_a_wrong_server_signature() -> None:
     client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
     next(client)
     client.send(SERVER_FIRST)
@@ -77,7 +77,6 @@ def test_broker_without_the_credential_is_refused() -> None:
 
 
 def test_plain_client_is_accepted() -> None:
-    """One token has name and password."""
     server = PlainExchange({"app": "pässword"})
     assert server.step(next(plain_tokens("app", "pässword")), 0) == b""
     assert server.user == "app"

@@ -81,8 +81,7 @@ def first(text: str, acts_as: str = "") -> bytes:
     return f"n,{acts_as},\x01auth=Bearer {text}\x01traceId=1\x01\x01".encode()
 
 
-def test_token_makes_the_user() -> None:
-    """It also limits the session."""
+def test_valid_token_sets_the_user_and_session_expiry() -> None:
     server = exchange()
     assert server.step(first(token(GOOD), "a=bob"), NOW_MS) == b""
     assert (server.user, server.expires_ms) == ("bob", NOW_MS + 60_000)
@@ -104,10 +103,10 @@ def test_token_makes_the_user() -> None:
         ),
     ],
 )
-def test_rejected_token_is_answered_and_acknowledged(
+def test_invalid_token_fails_after_the_client_acknowledges_the_error(
     rules: TokenRules, claims: dict[str, object], answer: str
 ) -> None:
-    """Only then does the authentication fail (RFC 7628)."""
+    """RFC 7628."""
     server = exchange(rules)
     assert server.step(first(token(claims)), NOW_MS) == answer.encode()
     assert server.user is None
@@ -116,8 +115,7 @@ def test_rejected_token_is_answered_and_acknowledged(
     assert str(raised.value) == answer
 
 
-def test_skew_scope_and_another_claim() -> None:
-    """The options of the validator."""
+def test_validator_honors_clock_skew_scope_and_principal_claim_options() -> None:
     rules = TokenRules("name", scope=("a",), skew_ms=2_000)
     server = exchange(rules)
     server.step(first(token({"name": "eve", "exp": NOW_S - 1, "scope": "a"})), NOW_MS)
@@ -127,21 +125,20 @@ def test_skew_scope_and_another_claim() -> None:
 @pytest.mark.parametrize(
     "message", [b"nonsense", b"n,,\x01x=y\x01\x01", b"n,,\x01auth=Basic a\x01\x01"]
 )
-def test_malformed_first_message(message: bytes) -> None:
-    """The client does not get the reason."""
+def test_malformed_first_message_is_rejected(message: bytes) -> None:
     with pytest.raises(InvalidCredentials):
         exchange().step(message, NOW_MS)
 
 
 def test_client_cannot_act_for_another_user() -> None:
-    """The message names both."""
     with pytest.raises(AuthenticationRefused, match=r"\(eve\) that is different .* \(bob\)"):
         exchange().step(first(token(GOOD), "a=eve"), NOW_MS)
 
 
 @pytest.mark.parametrize(("algorithm", "kid"), [("RS256", "r"), ("ES256", "e")])
-def test_signed_tokens(algorithm: str, kid: str) -> None:
-    """A change of the claims makes the signature wrong."""
+def test_signed_token_needs_a_valid_signature_audience_and_issuer(
+    algorithm: str, kid: str
+) -> None:
     check, rules = signature_check(key_set()), TokenRules(audience=("kafka",), issuer="me")
     claims = GOOD | {"aud": ["kafka", "x"], "iss": "me"}
     good = token(claims, algorithm, kid)
@@ -185,15 +182,16 @@ def test_signed_token_needs_a_key_set() -> None:
         ({"aud": "any"}, False),
     ],
 )
-def test_claims_of_signed_tokens(claims: dict[str, object], is_accepted: bool) -> None:
+def test_signed_token_claims_are_validated_as_in_kafka(
+    claims: dict[str, object], is_accepted: bool
+) -> None:
     """The verdicts are those of Kafka 4.4. Without an expected audience, a token must name none."""
     signed, check = token(GOOD | claims, "RS256"), signature_check(key_set())
     with nullcontext() if is_accepted else pytest.raises(TokenRejected):
         assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
 
 
-def test_choice_of_the_key() -> None:
-    """A token needs no `kid`. Unknown keys and those for encryption are left out."""
+def test_token_without_kid_uses_a_matching_signing_key() -> None:
     of_rsa, of_ec = json.loads(key_set())["keys"]
     unknown = [{"kty": "EC", "crv": "BP-256", "x": "AQ", "y": "AQ"}, {"kty": "oct"}, {}, 1]
     signed = token(GOOD, "RS256", None)
@@ -220,8 +218,7 @@ CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.dictionaries(CLAIMS, JSON, max_size=2))
 @pytest.mark.slow
-def test_any_claims_are_accepted_or_rejected(changed: dict[str, object]) -> None:
-    """No other exception reaches the broker, and an accepted token has a time that Java has."""
+def test_arbitrary_claims_raise_only_token_rejected(changed: dict[str, object]) -> None:
     text = token(GOOD | changed)
     for check in (check_unsecured, partial(check_signed, check_signature=lambda *_: None)):
         with suppress(TokenRejected):
@@ -230,8 +227,9 @@ def test_any_claims_are_accepted_or_rejected(changed: dict[str, object]) -> None
 
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.integers(0, 150), st.binary(min_size=1, max_size=3))
-def test_any_damaged_message_logs_in_or_is_refused(position: int, data: bytes) -> None:
-    """No other exception reaches the broker."""
+def test_corrupted_message_raises_only_authentication_errors(
+    position: int, data: bytes
+) -> None:
     message, server = first(token(GOOD)), exchange()
     with suppress(InvalidCredentials, AuthenticationRefused):
         answer = server.step(message[:position] + data + message[position:], NOW_MS)

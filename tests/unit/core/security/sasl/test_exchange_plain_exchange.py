@@ -7,8 +7,7 @@ import pytest
 from minikafka.core.security.sasl.exchange import AuthenticationRefused, PlainExchange
 
 
-def test_password_makes_the_user() -> None:
-    """The client may name itself twice."""
+def test_correct_password_authenticates_the_user() -> None:
     for token in (b"\0bob\0secret", b"bob\0bob\0secret"):
         server = PlainExchange({"bob": "secret"})
         assert server.step(token, 0) == b""
@@ -27,7 +26,8 @@ def test_password_makes_the_user() -> None:
         (b"eve\0bob\0secret", "an authorization id that is different from username"),
     ],
 )
-def test_messages(token: bytes, message: str) -> None:
-    """They are Kafka's own."""
+def test_invalid_plain_token_is_rejected_with_kafkas_message(
+    token: bytes, message: str
+) -> None:
     with pytest.raises(AuthenticationRefused, match=message):
         PlainExchange({"bob": "secret"}).step(token, 0)

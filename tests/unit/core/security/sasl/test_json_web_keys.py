@@ -58,7 +58,7 @@ def test_only_the_signature_of_the_key_is_accepted(algorithm: str, key: Any) -> 
 
 
 @pytest.mark.parametrize("zeros", [0, 2])
-def test_numbers_of_a_curve_need_no_fixed_length(zeros: int) -> None:
+def test_ec_coordinates_and_signatures_may_have_variable_length(zeros: int) -> None:
     """Some providers write them as Java's BigInteger does."""
     key = ec.derive_private_key(1, ec.SECP521R1())  # its x begins with a zero
     fields = fields_of(key.public_key(), "ES512")
@@ -83,7 +83,7 @@ def test_short_or_mislabelled_key_is_left_out() -> None:
     ("module", "package"), [("jwt", "PyJWT"), ("cryptography", "cryptography")]
 )
 @pytest.mark.realtime
-def test_only_signed_tokens_need_the_extra(module: str, package: str) -> None:
+def test_only_signed_tokens_need_the_security_extra(module: str, package: str) -> None:
     """The error names the missing package and the command that installs it."""
     program = (
         f"import sys; sys.modules[{module!r}] = None\n"

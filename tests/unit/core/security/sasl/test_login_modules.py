@@ -10,7 +10,7 @@ from minikafka.core.base.config import ConfigError
 from minikafka.core.security.sasl.login_modules import LoginModule, jaas_sections, login_module
 
 
-def test_users_of_plain() -> None:
+def test_plain_users_are_read_from_the_user_options() -> None:
     """The broker's own name and password are not a user."""
     text = r"""org.apache.kafka.common.security.plain.PlainLoginModule required
         username="admin" password="x" user_admin="x" user_bob='a"b' "user_al ice"="\"\\";"""
@@ -21,8 +21,7 @@ def test_users_of_plain() -> None:
     "text",
     ["", "Module", "Module required", "Module;", 'M a="b";', "M required a b;", 'M r a="b;'],
 )
-def test_malformed(text: str) -> None:
-    """The error names the config."""
+def test_malformed_jaas_config_is_rejected(text: str) -> None:
     with pytest.raises(ConfigError, match=r"^sasl\.jaas\.config"):
         login_module(text)
 
@@ -61,8 +60,7 @@ def test_error_has_the_cause_and_no_password(options: str, cause: str) -> None:
     assert "secret" not in str(raised.value)
 
 
-def test_sections_of_a_file() -> None:
-    """Values can have system properties."""
+def test_jaas_file_sections_are_parsed_with_system_properties() -> None:
     text = """// users
         KafkaServer { M required a="${home}${/}x"; N optional; };
         internal.KafkaServer { M REQUIRED\r\n b=*; };"""
@@ -82,8 +80,7 @@ def test_sections_of_a_file() -> None:
         ("M required;", "must have sections"),
     ],
 )
-def test_malformed_file(text: str, message: str) -> None:
-    """The error names the line."""
+def test_malformed_jaas_file_is_rejected_with_the_reason(text: str, message: str) -> None:
     with pytest.raises(ConfigError, match=message):
         jaas_sections(text, "f", {})
 
@@ -93,7 +90,7 @@ def test_malformed_file(text: str, message: str) -> None:
     st.dictionaries(st.text(max_size=8), st.text(max_size=12) | st.just("${env:X}"), max_size=3)
 )
 @pytest.mark.slow
-def test_each_option_is_read_as_it_was_written(options: dict[str, str]) -> None:
+def test_login_module_options_round_trip(options: dict[str, str]) -> None:
     """The text is one line, and a config provider finds no placeholder in it."""
     text = LoginModule("M", options).text
     assert login_module(text).options == options
@@ -103,8 +100,7 @@ def test_each_option_is_read_as_it_was_written(options: dict[str, str]) -> None:
 
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.text("\"'\\/*=;{}$ \na1#", max_size=16))
-def test_any_text_gives_modules_or_one_line(text: str) -> None:
-    """No other exception ends the start."""
+def test_arbitrary_jaas_text_parses_or_gives_a_one_line_error(text: str) -> None:
     for read in (login_module, lambda module: jaas_sections(f"K {{ {module} }};", "f", {})):
         try:
             found = repr(read(f"M required {text}"))

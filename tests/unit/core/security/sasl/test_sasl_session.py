@@ -60,8 +60,7 @@ def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
     return session.authenticate(user, now_ms, 1_000_000 + now_ms)[1]
 
 
-def test_requests_in_order() -> None:
-    """ApiVersions, SaslHandshake, SaslAuthenticate, and then everything."""
+def test_sasl_session_enforces_the_request_order() -> None:
     session = new_session()
     assert [session.admits(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
     assert session.admits(VERSIONS, 0, is_served=False)
@@ -84,7 +83,7 @@ def test_mechanism_that_is_not_enabled_ends_the_session() -> None:
     assert not any(session.admits(each, 0) for each in SaslRequest)
 
 
-def test_wrong_credentials_have_one_message() -> None:
+def test_wrong_credentials_get_a_generic_error() -> None:
     """It does not reveal whether the user exists."""
     session = new_session()
     session.choose("PLAIN", raw_tokens=True)
@@ -102,18 +101,17 @@ def test_wrong_credentials_have_one_message() -> None:
     ("session_ms_max", "expires_ms", "lifetime_ms"),
     [(0, None, 0), (500, None, 500), (0, 1_000_300, 300), (200, 1_000_300, 200), (200, 5, 0)],
 )
-def test_lifetime_of_a_session(
+def test_session_lifetime_is_the_lower_of_max_reauth_and_credential_expiry(
     session_ms_max: int, expires_ms: int | None, lifetime_ms: int
 ) -> None:
-    """The earlier of the two limits applies (KIP-368)."""
     session = new_session(session_ms_max, expires_ms)
     assert log_in(session) == lifetime_ms
     assert session.admits(OTHER, lifetime_ms)
     assert session.admits(OTHER, lifetime_ms + 1) is (lifetime_ms == 0 and expires_ms is None)
 
 
-def test_client_authenticates_again() -> None:
-    """Until it is complete, other requests wait; a second time within a second is no new one."""
+def test_reauthentication_extends_the_session() -> None:
+    """A second handshake within one second does not start another reauthentication."""
     session = new_session(5_000)
     log_in(session)
     assert log_in(session, now_ms=4_000) == 5_000
@@ -124,8 +122,7 @@ def test_client_authenticates_again() -> None:
     assert session.has_expired(9_001)
 
 
-def test_user_and_mechanism_stay() -> None:
-    """Kafka's messages name both."""
+def test_reauthentication_cannot_change_user_or_mechanism() -> None:
     session = new_session(5_000)
     log_in(session)
     with pytest.raises(AuthenticationRefused, match=r"from User\.bob: User\.eve"):

@@ -57,8 +57,7 @@ def exchange(password: str = "pencil") -> ScramExchange:
     return ScramExchange("SCRAM-SHA-256", lambda *key: accounts.get(key), Nonce())
 
 
-def test_example_of_the_standard() -> None:
-    """RFC 7677, section 3."""
+def test_scram_server_matches_the_rfc_7677_example() -> None:
     server = exchange()
     assert server.step(FIRST, 0) == SERVER_FIRST
     assert server.user is None
@@ -72,8 +71,7 @@ def test_names_are_unescaped_and_extensions_are_allowed() -> None:
     assert exchange().step(b"n,,n=a=2Cb=3D,r=x,unknown=1", 0).startswith(b"r=x")
 
 
-def test_token_stands_for_its_owner() -> None:
-    """The client proves the HMAC of the token, and becomes the user who has made it."""
+def test_delegation_token_authenticates_as_its_owner() -> None:
     server = exchange()
     server.step(FIRST + b",tokenauth=true", 0)
     messages = (
@@ -101,8 +99,7 @@ def test_token_stands_for_its_owner() -> None:
         (FIRST, f"{BARE_FINAL},p={PROOF.replace('d', 'e')}".encode()),
     ],
 )
-def test_wrong_messages(first: bytes, final: bytes | None) -> None:
-    """The client does not get the reason."""
+def test_invalid_scram_message_is_rejected(first: bytes, final: bytes | None) -> None:
     server = exchange()
     if final is not None:
         server.step(first, 0)
@@ -118,8 +115,7 @@ def test_client_cannot_act_for_another_user() -> None:
         exchange().step(b"n,a=other,n=user,r=x", 0)
 
 
-def test_wrong_password() -> None:
-    """The proof of one password does not fit another one."""
+def test_wrong_password_is_rejected() -> None:
     server = exchange("pen")
     server.step(FIRST, 0)
     with pytest.raises(InvalidCredentials):
@@ -129,7 +125,7 @@ def test_wrong_password() -> None:
 @pytest.mark.parametrize(
     ("release", "accepted"), [("3.6", 3), ("3.7", 2), ("3.9", 2), ("4.0", 1), ("4.4", 1)]
 )
-def test_nonce_is_compared_as_in_the_release(release: str, accepted: int) -> None:
+def test_nonce_check_follows_the_emulated_kafka_release(release: str, accepted: int) -> None:
     """The forms are the right nonce, that of librdkafka 2.6.0, and another one."""
     credential, whole = keys(), BARE_FINAL.removeprefix("c=biws,r=")
     salted = hashlib.pbkdf2_hmac("sha256", b"pencil", credential.salt, 4096)

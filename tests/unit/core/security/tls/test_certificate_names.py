@@ -29,20 +29,18 @@ NAME = "CN=Duke,OU=ServiceUsers,O=Org,C=US"
         ("RULE:^CN=(.*?),.*$/$1@$4\\/$12/", "Duke@$4/Duke2"),
     ],
 )
-def test_first_rule_that_matches_applies(rules: str, user: str) -> None:
-    """Letters after the rule change the case."""
+def test_first_matching_principal_mapping_rule_applies(rules: str, user: str) -> None:
     assert mapped_name(NAME, rules) == user
 
 
-def test_no_rule_and_malformed_rules() -> None:
-    """Kafka refuses the client, or does not start."""
+def test_unmatched_or_malformed_mapping_rules_raise_errors() -> None:
     with pytest.raises(NoMatchingRule, match="No rules apply to CN=Duke"):
         mapped_name(NAME, "RULE:^CN=x$/y/")
     with pytest.raises(ConfigError, match="Invalid rule"):
         mapped_name(NAME, "RULE:^CN=x$/y/LU")
 
 
-def test_name_of_a_certificate(tmp_path: Path) -> None:
+def test_distinguished_name_escapes_special_characters(tmp_path: Path) -> None:
     """Special characters are escaped as in RFC 2253."""
     text = Path(TlsFiles(tmp_path).issue("a,b")).read_text()
     der = ssl.PEM_cert_to_DER_cert(text[text.index("-----BEGIN CERT") :])

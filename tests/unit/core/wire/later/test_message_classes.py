@@ -11,6 +11,7 @@ from minikafka.core.wire.schemas import request_class, response_class
 from minikafka.core.wire.shapes import _struct_builder
 from minikafka.core.wire.struct_reader import struct_reader
 from minikafka.core.wire.struct_writer import struct_writer
+from minikafka.core.wire.versions import ApiKey
 from tests.unit.core.wire.entities import entity_of, frame_of, read, written
 
 
@@ -22,8 +23,7 @@ def _bytes_of(struct, entity):  # type: ignore[no-untyped-def]
 
 @pytest.mark.parametrize("load", [request_class, response_class])
 @pytest.mark.parametrize(("api_key", "version"), _MODULES)
-def test_both_codecs_agree(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
-    """kio's own reader and writer accept the classes, and ours give the same bytes."""
+def test_our_codec_and_kio_agree_on_kafka_4_4_messages(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
     struct = load(api_key, version)
     for seed in range(10):
         entity = entity_of(random.Random(seed), struct)
@@ -36,17 +36,23 @@ def test_both_codecs_agree(load, api_key, version) -> None:  # type: ignore[no-u
 @pytest.mark.parametrize(
     ("load", "api_key", "version", "shape", "body"),
     [
-        (request_class, 18, 5, {"client_software_name": "a"}, "02 61  01  00  ffffffff  00"),
+        (
+            request_class,
+            ApiKey.API_VERSIONS,
+            5,
+            {"client_software_name": "a"},
+            "02 61  01  00  ffffffff  00",
+        ),
         (
             response_class,
-            42,
+            ApiKey.DELETE_GROUPS,
             3,
             {"results": [{"group_id": "g", "error_code": 69, "error_message": "no"}]},
             "00000000  02  02 67  0045  03 6e6f  00  00",
         ),
         (
             response_class,
-            88,
+            ApiKey.STREAMS_GROUP_HEARTBEAT,
             1,
             {"member_id": "m", "status": None, "topology_description_required": True},
             (
