@@ -1,7 +1,7 @@
-"""A compacted log that is written to in transactions, and who reads what is committed of it.
+"""Read a compacted, transactional log with read_committed.
 
-The model is a list of values with their fates. Readers do what clients do: they are told which
-transactions were aborted, and leave out what they find of one until its marker comes.
+The model lists each value and whether it was committed. Like a real client, the reader gets the
+aborted transactions and skips their records until it reaches the abort marker.
 """
 
 from __future__ import annotations

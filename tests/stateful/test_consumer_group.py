@@ -1,9 +1,8 @@
-"""Any order of heartbeats, pauses, changes and failovers: nobody reads what another reads.
+"""No two consumers read one partition, in any order of heartbeats, pauses and failovers.
 
-The model is the clients' own view: what each of them owns, and when it stops to own it. A client
-reads what it was told to have; what it is told to give up it goes on reading until it says, with
-the partitions of a later heartbeat, that it has stopped. Fenced, or silent for a session, it owns
-nothing (NoDoubleClientAssignment).
+The model is the clients' view of their partitions. A client reads a revoked partition until it
+acknowledges the revocation in a heartbeat. It owns nothing after it is fenced or its session
+expires (NoDoubleClientAssignment).
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ COMPARED = (
 
 
 class Client(Reader):
-    """A consumer that may be slow: to stop reading, and to be heard."""
+    """A consumer that can revoke partitions late and lose responses."""
 
     alive = False
     unsure = False
@@ -41,7 +40,7 @@ class Client(Reader):
     reading: frozenset[tuple[TopicId, int]] = frozenset()
 
     def go_on(self) -> ConsumerHeartbeatAnswer:
-        """Send a heartbeat; one that tells all where the last one was not answered."""
+        """Send a heartbeat, with all fields if the last response was lost."""
         if not self.unsure:
             return self.beat()
         return self.beat(rebalance_timeout_ms=REVOKE_MS, topic_names=self.topics)
@@ -68,7 +67,7 @@ class ConsumerGroups(RuleBasedStateMachine):
         self.lives = 0
 
     def send(self, client: Client, act: Any, *, lost: bool = False) -> None:
-        """Let a client speak; what it hears may be lost, what it is refused it obeys."""
+        """Send a client's request and handle its error; drop the response if `lost` is True."""
         epoch, owned = client.epoch, client.owned
         # It has stopped to read whatever it does not say that it owns.
         client.now_reads()

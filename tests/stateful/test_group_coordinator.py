@@ -1,7 +1,6 @@
-"""Any order of joins, syncs, commits, pauses and failovers keeps the promises of a group.
+"""A classic group keeps its invariants in any order of joins, syncs, commits and failovers.
 
-The model knows three things: the last commit that was accepted, which generations had which
-leader, and what the leader of each generation gave to whom.
+The model holds the last accepted commit, and the leader and assignments of each generation.
 """
 
 from __future__ import annotations
@@ -88,7 +87,7 @@ class Groups(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def heartbeat(self, name: str) -> None:
-        """Be alive; begin anew where told so."""
+        """Send a heartbeat, and reset the member if it is fenced."""
         consumer = self.consumers[name]
         if consumer.joined is None:
             return
@@ -136,7 +135,7 @@ class Groups(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def leave(self, name: str) -> None:
-        """Go, and know nothing any more."""
+        """Leave the group and reset the consumer."""
         consumer = self.consumers[name]
         if consumer.member_id:
             self.desk.leave(LeavingMember(consumer.member_id, self.instance(name)))
@@ -145,7 +144,7 @@ class Groups(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def restart(self, name: str) -> None:
-        """Be another process, which knows nothing; the static one keeps its name."""
+        """Restart the consumer; the static member keeps its instance id."""
         self.consumers[name] = Consumer()
 
     # --- what happens ----------------------------------------------------------------------
@@ -171,7 +170,7 @@ class Groups(RuleBasedStateMachine):
         assert group is None or group.generation_id >= self.synced, "a generation came back"
 
     def hear(self) -> None:
-        """Take the answers that have come."""
+        """Process the responses that have arrived."""
         for consumer in self.consumers.values():
             if consumer.joining is not None and consumer.joining.done:
                 self._joined(consumer, consumer.joining.result())
@@ -224,12 +223,12 @@ class Groups(RuleBasedStateMachine):
             assert len(held) == len(dict.fromkeys(held))
 
     def teardown(self) -> None:
-        """However it stands: consumers that keep trying have a stable group in the end (L7)."""
+        """Check that the group becomes stable if the consumers keep retrying (L7)."""
         # Ids that nobody uses hold it up for a session, members that are gone for a rebalance.
         assert self.try_on(300), f"no stable group: {self.desk.state()} {self.consumers}"
 
     def try_on(self, rounds: int) -> bool:
-        """Let every consumer do what clients do; say whether the group came to rest."""
+        """Run each consumer's join loop, and return True if the group becomes stable."""
         for _ in range(rounds):
             for name, consumer in self.consumers.items():
                 if consumer.joined is None:
