@@ -41,14 +41,12 @@ def parse(text, references=None, *, is_new=True):
         ),
     ],
 )
-def test_equal_schemas_have_one_text(given, canonical):
-    """Spaces and the order of attributes do not make a new schema."""
+def test_equivalent_schemas_have_the_same_canonical_text(given, canonical):
     assert parse(given).text == canonical
     assert parse(canonical).text == canonical
 
 
-def test_normal_text_ignores_the_order_of_aliases():
-    """With `normalize`, the order of aliases does not make a new schema."""
+def test_normalization_ignores_the_order_of_aliases():
     one, other = (
         parse(record(field("a", aliases=aliases))) for aliases in (["b", "c"], ["c", "b"])
     )
@@ -76,12 +74,11 @@ def test_normal_text_ignores_the_order_of_aliases():
     ],
 )
 def test_invalid_schema_is_refused_with_a_reason(text, reason):
-    """The message names what is wrong."""
     with pytest.raises(InvalidSchema, match=reason):
         parse(text)
 
 
-def test_stored_schema_may_break_the_rules_for_new_ones():
+def test_stored_schema_skips_name_validation():
     """Older releases of the registry accepted names that are refused today."""
     assert parse('{"type":"record","name":"1A","fields":[]}', is_new=False)
 
@@ -121,7 +118,7 @@ def test_stored_schema_may_break_the_rules_for_new_ones():
         ('{"type":"array","items":"int"}', '{"type":"map","values":"int"}', ["TYPE_MISMATCH"]),
     ],
 )
-def test_reader_needs_all_that_the_writer_can_write(written, read, problems):
+def test_reader_writer_incompatibilities_are_reported_by_kind(written, read, problems):
     """Each problem has the name that Avro's Java library gives it."""
     found = parse(read).problems_with(parse(written), ("new", "old"))
     assert [text.split("'")[1] for text in found] == problems
@@ -189,12 +186,12 @@ def test_schema_that_the_java_library_refuses_is_refused(text, reason):
         (record(aliases=["R", ".R"]), record(aliases=["R"])),
     ],
 )
-def test_notations_of_the_java_library_are_accepted(given, plain):
+def test_lenient_syntax_of_the_java_avro_parser_is_accepted(given, plain):
     """Comments, numbers as texts, and definitions that come late or twice."""
     assert parse(given).text == parse(plain).text
 
 
-def test_name_of_a_primitive_keeps_its_namespace():
+def test_record_named_like_a_primitive_keeps_its_namespace():
     """Without the namespace, the registry's own text would mean another type."""
     text = record(field("next", ["null", "shop.string"]), name="shop.string")
     assert '["null","shop.string"]' in parse(text).text

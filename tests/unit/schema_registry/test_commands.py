@@ -68,8 +68,7 @@ def test_each_context_has_its_own_ids(registry):
     assert registry.state.subjects(":*:") == [":.staging:a", "a"]
 
 
-def test_level_decides_which_schemas_fit(registry):
-    """A refused schema can fit after a change of the level."""
+def test_compatibility_level_decides_whether_a_schema_is_accepted(registry):
     registry.register("a", WIDER)
     narrower = SchemaRequest(schema=USER.replace("long", "int"))
     refused(40901, registry, "register", "a", narrower)
@@ -92,8 +91,7 @@ def test_only_transitive_levels_look_at_all_versions(registry):
     assert registry.do("register", "a", long).version == 3
 
 
-def test_deletion_has_two_steps(registry):
-    """The first one hides a subject, the second one removes it."""
+def test_subject_must_be_soft_deleted_before_permanent_deletion(registry):
     registry.register("a", USER)
     refused(40405, registry, "delete_subject", "a", permanent=True)
     assert registry.do("delete_subject", "a", permanent=False) == [1]
@@ -106,8 +104,7 @@ def test_deletion_has_two_steps(registry):
     assert registry.register("a", WIDER) == (1, 2), "no id is used again"
 
 
-def test_version_can_be_deleted_alone(registry):
-    """The same schema gets its id again, and a new version."""
+def test_soft_deleted_version_reregisters_with_its_old_id(registry):
     registry.register("a", USER)
     registry.register("a", WIDER)
     refused(40407, registry, "delete_version", "a", 1, permanent=True)
@@ -117,8 +114,7 @@ def test_version_can_be_deleted_alone(registry):
     refused(40402, registry, "delete_version", "a", 9, permanent=False)
 
 
-def test_referenced_schema_stays(registry):
-    """A reference protects a schema, and needs one that exists."""
+def test_referenced_schema_must_exist_and_cannot_be_deleted(registry):
     registry.register("address", '{"type":"record","name":"Address","fields":[]}')
     reference = SchemaReference("Address", "address", 1)
     customer = '{"type":"record","name":"Customer","fields":[{"name":"home","type":"Address"}]}'
@@ -140,8 +136,7 @@ def test_schema_with_all_definitions_is_equal_to_one_with_references(registry):
     assert registry.register("customer", customer % address) == first
 
 
-def test_mode_decides_who_gives_ids(registry):
-    """Only an import brings ids; they are not given again."""
+def test_explicit_schema_ids_need_import_mode(registry):
     registry.do("set_mode", "a", "READONLY", force=False)
     refused(42205, registry, "register", "a", SchemaRequest(schema='"int"'))
     registry.do("remove_setting", "MODE", "a")
@@ -173,13 +168,11 @@ def test_new_version_keeps_the_metadata_of_the_latest_one(registry):
         ),
     ],
 )
-def test_schema_has_the_same_guid_in_every_registry(schema, guid):
-    """The values are those of Confluent Schema Registry."""
+def test_schema_guid_matches_confluent(schema, guid):
     assert schema.guid == guid
 
 
-def test_records_are_those_of_other_registries():
-    """As Confluent Schema Registry wrote them."""
+def test_records_written_by_confluent_are_replayed():
     records = [
         (b'{"keytype":"NOOP","magic":0}', None),
         (

@@ -46,8 +46,7 @@ def test_pattern_that_needs_backtracking_is_valid_but_not_searched(pattern):
 
 
 @given(st.text(alphabet="ab()[]{}|*+?^$.\\-,&01pQEk<>!=é", max_size=12))
-def test_any_text_is_searched_or_refused(pattern):
-    """No other error occurs."""
+def test_arbitrary_pattern_raises_only_invalid_schema(pattern):
     try:
         found = JavaPattern(pattern).is_found_in("ab")
     except InvalidSchema:

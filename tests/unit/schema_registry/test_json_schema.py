@@ -68,22 +68,19 @@ CLOSED = {"additionalProperties": False}
         ({"not": {**TEXT, "maxLength": 3}}, {"not": TEXT}, ["NOT_TYPE_EXTENDED"]),
     ],
 )
-def test_new_schema_must_permit_all_that_the_old_one_did(old, new, changes):
-    """Each forbidden change has its name; no schema forbids itself."""
+def test_backward_incompatible_changes_are_reported_by_kind(old, new, changes):
     assert kinds(old, new) == changes
     assert kinds(old, old) == []
 
 
-def test_change_names_its_place():
-    """The path leads to the keyword that changed."""
+def test_incompatible_change_reports_its_json_path():
     old, new = (thing({"a": thing({"b": each})}) for each in (TEXT, NUMBER))
     documents = (JsonDocuments(json.dumps(each), {}) for each in (old, new))
     (change,) = forbidden_changes(*documents)
     assert change.path == "#/properties/a/properties/b"
 
 
-def test_recursive_schema_is_compared():
-    """The comparison ends, and finds a change inside the recursion."""
+def test_change_inside_a_recursive_schema_is_detected():
 
     def tree(value):
         node = thing({"next": {"$ref": "#/definitions/node"}, "value": value})
@@ -105,13 +102,11 @@ def test_recursive_schema_is_compared():
     ],
 )
 def test_invalid_schema_is_refused_with_a_reason(text, reason):
-    """The message names what is wrong."""
     with pytest.raises(InvalidSchema, match=reason):
         parse_json_schema(text, {})
 
 
-def test_reference_can_be_another_schema():
-    """A change there counts, too."""
+def test_change_in_a_referenced_schema_is_detected():
     text = json.dumps(thing({"home": {"$ref": "address.json"}}))
     old, new = (
         parse_json_schema(text, {"address.json": json.dumps(each)}) for each in (TEXT, NUMBER)
@@ -162,15 +157,15 @@ def test_keywords_beside_a_reference_count_in_modern_drafts(draft, is_compatible
     assert (kinds(old, {**old, "maxLength": 4}) == []) == is_compatible
 
 
-def test_new_condition_is_incompatible():
+def test_adding_if_then_is_incompatible():
     """Its `then` can forbid old values."""
     assert kinds(thing(), thing(**{"if": {"required": ["a"]}, "then": False})) == [
         "TYPE_CHANGED"
     ]
 
 
-def test_parts_of_a_union_find_their_partners_in_any_order():
-    """The first fitting partner is not always the right one."""
+def test_one_of_branches_are_matched_in_any_order():
+    """A greedy match would pair the wrong branches."""
     short, long = ({**TEXT, "maxLength": each} for each in (1, 5))
     wider = [{**TEXT, "maxLength": 9}, {**TEXT, "maxLength": 2}]
     assert kinds({"oneOf": [short, long]}, {"oneOf": wider}) == []
@@ -179,8 +174,7 @@ def test_parts_of_a_union_find_their_partners_in_any_order():
     ]
 
 
-def test_reference_is_relative_to_the_id():
-    """The name of a reference and `$ref` can spell one URI in two ways."""
+def test_ref_is_resolved_relative_to_the_schema_id():
     text = json.dumps({"$id": "https://shop.example/a/order.json", "$ref": "../b/item.json"})
     parse_json_schema(text, {"https://shop.example/b/item.json": "{}"})
     with pytest.raises(InvalidSchema, match="add it to the references"):

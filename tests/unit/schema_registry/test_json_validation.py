@@ -1,4 +1,4 @@
-"""The writer reads a JSON schema as the registry does, and no value makes it work without end."""
+"""Values are validated in bounded time, with the registry's dialect of JSON Schema."""
 
 from __future__ import annotations
 
@@ -48,8 +48,9 @@ def written(schema: Any, text: str, *, is_bounded: bool = True) -> str:
     ],
     ids=lambda each: str(each)[:30],
 )  # fmt: skip
-def test_dialect_is_that_of_the_registry(schema: Any, fits: str, misfits: str) -> None:
-    """A value that fits is written with its digits."""
+def test_values_are_validated_with_the_registrys_json_schema_dialect(
+    schema: Any, fits: str, misfits: str
+) -> None:
     assert written(schema, fits) == fits
     with pytest.raises(Misfit):
         written(schema, misfits)
@@ -63,8 +64,10 @@ def test_dialect_is_that_of_the_registry(schema: Any, fits: str, misfits: str) -
         ({"$schema": MODERN, "patternProperties": {"a": True}, "unevaluatedProperties": False}, "{}"),
     ],
 )  # fmt: skip
-def test_only_the_command_line_may_backtrack(schema: Any, text: str) -> None:
-    """Beside the brokers, such a schema is refused with the command that can write the value."""
+def test_schema_that_needs_backtracking_validates_only_in_unbounded_mode(
+    schema: Any, text: str
+) -> None:
+    """In the broker process, the error suggests `minikafka produce --schema` instead."""
     assert written(schema, text, is_bounded=False) == text
     with pytest.raises(ValueError, match="use minikafka produce --schema"):
         written(schema, text)

@@ -77,7 +77,7 @@ def library_tree(text):
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_proto_file_has_the_tree_of_the_library_and_a_valid_descriptor(seed):
+def test_parser_matches_proto_schema_parser_and_yields_a_valid_descriptor(seed):
     """Comments between the tokens, which the library refuses, change nothing."""
     chance = Random(seed)
     tokens = random_file(chance)
@@ -92,7 +92,7 @@ def test_proto_file_has_the_tree_of_the_library_and_a_valid_descriptor(seed):
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_damaged_proto_file_has_the_verdict_of_the_library(seed):
+def test_parser_agrees_with_proto_schema_parser_on_mutated_files(seed):
     """One token is missing, or stands twice."""
     chance = Random(seed)
     tokens = random_file(chance)

@@ -56,14 +56,13 @@ def kinds(old, new, imported=({}, {})):
     return [text.split('"')[1] for text in after.problems_with(before, ("new", "old"))]
 
 
-def test_text_has_one_layout_without_comments():
-    """Comments do not make a new schema."""
+def test_canonical_text_drops_comments():
     schema = parse_protobuf_schema(f"// by hand\n{WHOLE}/* end */", {})
     assert schema.text == WHOLE
 
 
 def test_descriptor_and_text_are_the_same_schema():
-    """Clients in Python send descriptors, in which all names are whole."""
+    """Python clients send descriptors, which have fully qualified names."""
     schema = parse_protobuf_schema(WHOLE, {})
     again = parse_protobuf_schema(schema.text_in("serialized"), {})
     assert again.text == schema.text
@@ -97,8 +96,7 @@ def test_descriptor_and_text_are_the_same_schema():
         (message("oneof x { int32 a = 1; }"), message(), []),
     ],
 )
-def test_new_schema_must_read_older_data(old, new, changes):
-    """Each change has its name; no schema breaks its own data."""
+def test_backward_incompatible_changes_are_reported_by_kind(old, new, changes):
     assert kinds(old, new) == changes
     assert kinds(old, old) == []
 
@@ -120,7 +118,6 @@ def test_imported_message_is_compared_too():
     ],
 )
 def test_invalid_schema_is_refused_with_a_reason(text, reason):
-    """The message names what is wrong."""
     with pytest.raises(InvalidSchema, match=reason):
         parse_protobuf_schema(text, {})
 
@@ -144,8 +141,7 @@ def parse(text, **options):
         ('edition = "2023";', "editions are not supported"),
     ],
 )
-def test_new_file_follows_the_rules_of_protobuf(text, reason):
-    """A stored file is read in any case."""
+def test_protobuf_rules_are_enforced_only_for_new_schemas(text, reason):
     with pytest.raises(InvalidSchema, match=reason):
         parse(text)
     assert parse(text, is_new=False).text
@@ -160,15 +156,13 @@ def test_new_file_follows_the_rules_of_protobuf(text, reason):
         (r'"\377"', r'"\377"'),
     ],
 )
-def test_string_keeps_its_value(given, canonical):
-    """The canonical text of a string option parses to the same schema."""
+def test_string_option_escapes_survive_canonicalization(given, canonical):
     text = parse(f"{HEAD}option (a) = {given};").text
     assert text == f"{HEAD}\noption (a) = {canonical};\n"
     assert parse(text).text == text
 
 
-def test_normal_text_ignores_order_and_notation():
-    """Only the order of messages counts."""
+def test_normalization_ignores_field_order_but_not_message_order():
     one = message("Order b = 2 [lazy = true, deprecated = true]; reserved 9, 7; int32 a = 0x1;")
     two = message(
         "int32 a = 1; .shop.Order b = 2 [deprecated = true, lazy = true]; reserved 7, 9;"
@@ -179,8 +173,7 @@ def test_normal_text_ignores_order_and_notation():
     assert parse(first + second).normal_text != parse(second + first).normal_text
 
 
-def test_descriptor_has_all_that_clients_use():
-    """Protobuf's library builds the descriptor; defaults, extensions and tags come back."""
+def test_descriptor_preserves_defaults_extensions_and_tags():
     text = """syntax = "proto2"; import "confluent/meta.proto";
         message A {
           optional bytes b = 1 [default = "\\000\\377", json_name = "B"];
@@ -198,7 +191,7 @@ def test_descriptor_has_all_that_clients_use():
     assert pool.FindExtensionByName("z").default_value == -1
 
 
-def test_nested_message_keeps_its_position_behind_a_map():
+def test_nested_message_keeps_its_index_after_a_map_entry():
     """A record names its message by position, and protoc counts the entries of maps."""
     text = message("map<string, int32> counts = 1; message Item {}")
     file = FileDescriptorProto.FromString(b64decode(parse(text).text_in("serialized")))
@@ -216,7 +209,7 @@ def test_nested_message_keeps_its_position_behind_a_map():
 
 
 @pytest.mark.parametrize("name", ["CountsEntry", ".shop.Order.CountsEntry"])
-def test_descriptor_has_the_type_of_a_map_that_is_written_as_a_message(name):
+def test_explicit_map_entry_field_has_message_type_in_the_descriptor(name):
     """Java's serializer sends maps in this form, and JavaScript's reader needs each type."""
     entry = "message CountsEntry { option map_entry = true; string key = 1; int32 value = 2; }"
     serialized = parse(message(f"repeated {name} counts = 1;", entry)).text_in("serialized")

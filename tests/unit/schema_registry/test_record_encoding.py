@@ -58,7 +58,7 @@ def written(schema: WholeSchema, value: Any) -> bytes:
         ({**MONEY, "type": "fixed", "name": "M", "size": 16}, "-0.05", Decimal("-0.05")),
     ],
 )  # fmt: skip
-def test_avro_has_the_bytes_of_fastavro_and_comes_back(
+def test_avro_encoding_matches_fastavro_and_round_trips(
     kind: Any, text: str, value: Any
 ) -> None:
     """`produce` accepts the text that `consume` prints."""
@@ -78,8 +78,9 @@ def test_avro_has_the_bytes_of_fastavro_and_comes_back(
         (avro(MONEY), '{"f": 3}', Decimal(3)),
     ],
 )
-def test_other_notations_of_avro(schema: WholeSchema, text: str, value: Any) -> None:
-    """A union may name its branch, and a field with a default may be missing."""
+def test_avro_encoder_accepts_tagged_unions_defaults_and_logical_types(
+    schema: WholeSchema, text: str, value: Any
+) -> None:
     assert encoder_of(schema)(text) == written(schema, value)
 
 
@@ -100,15 +101,16 @@ def test_other_notations_of_avro(schema: WholeSchema, text: str, value: Any) -> 
         (MONEY, '"1.50"', "without quotes"),
     ],
 )
-def test_misfit_names_its_field(kind: Any, text: str, message: str) -> None:
+def test_value_that_violates_the_schema_is_rejected_with_the_reason(
+    kind: Any, text: str, message: str
+) -> None:
     """Nothing is rounded, cut or dropped."""
     with pytest.raises(Misfit, match=message):
         encoder_of(avro(kind))(f'{{"f": {text}}}')
 
 
 @pytest.mark.parametrize("text", ["", "{'f': 1}", "[" * 100_000, b"\xff"], ids=range(4))
-def test_text_that_is_no_json(text: str | bytes) -> None:
-    """It has an error of its own."""
+def test_invalid_json_input_is_rejected(text: str | bytes) -> None:
     with pytest.raises(NoJson):
         encoder_of(avro("int"))(text)
 

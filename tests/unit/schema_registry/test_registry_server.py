@@ -37,8 +37,7 @@ def basic(text):
     return {"Authorization": f"Basic {b64encode(text.encode()).decode()}"}
 
 
-async def test_pages_of_other_sites_are_refused():
-    """Clients can use the names of the brokers, and allowed names."""
+async def test_cross_site_requests_and_unknown_hosts_are_forbidden():
     async with (
         AsyncCluster(1) as cluster,
         SchemaRegistryServer(cluster, hosts=("registry",)) as server,
@@ -104,7 +103,7 @@ async def test_topic_that_lost_its_first_records_is_read_from_its_start():
         assert (await ask(url, {}, {"schema": '"int"'}))[2]["id"] == 1
 
 
-async def test_loop_runs_during_long_work_and_can_cancel_it():
+async def test_event_loop_can_cancel_long_work_in_the_worker_thread():
     """The work ends only by its cancellation, so the loop must have had turns."""
     worker, loop, started = PausingThread(), asyncio.get_running_loop(), asyncio.Event()
 

@@ -24,8 +24,7 @@ async def register(cluster, subject="a"):
 
 
 @pytest.mark.realtime
-async def test_failed_requests_have_no_effect_and_are_counted():
-    """The cluster publishes the values that were applied."""
+async def test_injected_errors_fail_the_given_number_of_requests_without_effect():
     steps = [faults.FailSchemaRegistry(429, times=2), faults.HealSchemaRegistry()]
     async with AsyncCluster(1, schema_registry=True) as cluster:
         seen = []
@@ -47,7 +46,7 @@ async def test_failed_requests_have_no_effect_and_are_counted():
             assert await response.json(content_type=None) == ["b"]
 
 
-def test_delay_ends_after_its_seconds_or_at_the_heal():
+def test_injected_delay_ends_on_timeout_or_heal():
     """A request that waits at the heal gets no error; a later fault does not release it."""
 
     async def scenario(s):
@@ -82,15 +81,14 @@ def test_delay_ends_after_its_seconds_or_at_the_heal():
         ({"status": 503, "times": 0}, "at least 1"),
     ],
 )
-def test_fault_without_a_meaning_is_refused(arguments, message):
-    """Nothing is accepted and ignored."""
+def test_invalid_fault_arguments_are_rejected(arguments, message):
     with pytest.raises(ValueError, match=message):
         RegistryFaults().fail(**arguments)
 
 
 @pytest.mark.parametrize("has_registry", [True, False])
 @pytest.mark.realtime
-async def test_from_the_command_line_over_http(has_registry, capsys):
+async def test_cli_fails_and_heals_the_schema_registry(has_registry, capsys):
     """A cluster without a registry refuses in one line."""
     async with (
         AsyncCluster(1, schema_registry=has_registry) as cluster,

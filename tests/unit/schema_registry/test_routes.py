@@ -61,7 +61,7 @@ def api():
     return Api()
 
 
-def test_each_route_with_a_schema_has_formats(api):
+def test_schema_routes_support_the_serialized_format(api):
     """The serializers of Python need descriptors on all of them."""
     body = {**PROTO, "metadata": {"properties": {"k": "v"}}}
     first = api("POST /subjects/a/versions?format=serialized", body)
@@ -79,15 +79,14 @@ def test_each_route_with_a_schema_has_formats(api):
     assert api("POST /subjects/a/versions", {**body, "schema": first["schema"]})["id"] == 1
 
 
-def test_slash_at_the_end_changes_nothing(api):
+def test_trailing_slash_is_ignored(api):
     """Confluent's Java client sends one."""
     api("POST /subjects/a/versions/", INT)
     assert api("GET /subjects/") == ["a"]
     assert api("POST /compatibility/subjects/a/versions/", LONG) == {"is_compatible": True}
 
 
-def test_context_in_the_url_applies_to_all_names(api):
-    """Subjects, ids, lists and settings are those of the context."""
+def test_context_in_the_url_scopes_subjects_ids_and_config(api):
     api("POST /subjects/a/versions", INT)
     api("POST /contexts/.shop/subjects/b/versions", LONG)
     assert api("GET /subjects") == [":.shop:b", "a"]
@@ -104,8 +103,7 @@ def test_context_in_the_url_applies_to_all_names(api):
     assert (api("DELETE /contexts/.shop"), api("GET /contexts")) == (None, ["."])
 
 
-def test_alias_stands_for_its_subject(api):
-    """Its config stays its own."""
+def test_alias_resolves_to_its_subject_except_for_config(api):
     api("PUT /config/short", {"alias": "a/long"})
     api("POST /subjects/short/versions", INT)
     assert api("GET /subjects") == ["a/long"]
@@ -116,8 +114,7 @@ def test_alias_stands_for_its_subject(api):
     assert api("GET /config/short")["alias"] == "a/long"
 
 
-def test_latest_version_with_all_given_properties_is_found(api):
-    """A number becomes a text."""
+def test_metadata_lookup_returns_the_latest_matching_version(api):
     api(
         "POST /subjects/a/versions", {**INT, "metadata": {"properties": {"major": 1, "k": "v"}}}
     )
@@ -130,8 +127,7 @@ def test_latest_version_with_all_given_properties_is_found(api):
     assert api("GET /subjects/a/metadata?key=major&value=3") == 40403
 
 
-def test_import_mode_concerns_one_subject(api):
-    """Subjects with longer names stay, and so does a version that another subject needs."""
+def test_import_mode_preserves_other_subjects_and_referenced_versions(api):
     api("POST /subjects/user.name/versions", INT)
     assert api("PUT /mode/user", {"mode": "IMPORT"}) == {"mode": "IMPORT"}
     api("DELETE /subjects/user.name")
@@ -155,7 +151,7 @@ def test_reference_to_the_latest_version_gets_its_number(api):
     assert api("DELETE /subjects/zip") == 42206
 
 
-def test_check_and_registration_agree(api):
+def test_compatibility_check_and_registration_agree(api):
     """Both validate defaults, and both give a schema the metadata of the latest version."""
     field = {"name": "a", "type": "int", "default": "x"}
     invalid = {"schema": json.dumps({"type": "record", "name": "R", "fields": [field]})}
@@ -211,8 +207,8 @@ def test_invalid_stored_values_do_not_break_requests(api):
     ],
     ids=lambda value: str(value)[:30],
 )
-def test_request_that_would_be_ignored_is_refused(api, line, body, code):
-    """It changes nothing. Serializers take the 404 of associations as an empty list."""
+def test_unsupported_or_invalid_request_is_rejected_without_effect(api, line, body, code):
+    """Serializers treat the 404 for associations as an empty list."""
     assert api(line, body) == code
     assert (api("GET /subjects"), api("GET /config")) == (
         [],
@@ -220,8 +216,7 @@ def test_request_that_would_be_ignored_is_refused(api, line, body, code):
     )
 
 
-def test_missing_extra_is_named(api, monkeypatch):
-    """The other types work without it."""
+def test_error_names_the_missing_protobuf_extra(api, monkeypatch):
     monkeypatch.setitem(sys.modules, "minikafka.schema_registry.protobuf_schema", None)
     with pytest.raises(RegistryError, match=r"minikafka\[protobuf\]"):
         api.text("POST /subjects/a/versions", PROTO)
@@ -271,8 +266,7 @@ def test_ids_and_versions_fit_into_32_bits(api, field):
     assert api("POST /subjects/a/versions", LONG) == 42205
 
 
-def test_look_up_does_not_find_a_removed_schema_in_its_successor(api):
-    """An import can use the same subject, version and id again."""
+def test_lookup_ignores_a_deleted_schema_whose_id_was_reimported(api):
     api("PUT /mode", {"mode": "IMPORT"})
     for present, absent in ((INT, LONG), (LONG, INT)):
         assert api("POST /subjects/a/versions", {**present, "id": 1})["version"] == 1

@@ -1,4 +1,4 @@
-"""The work for a schema grows as its text does, and any text gets a verdict."""
+"""Parsing and comparing schemas takes bounded work, whatever the input."""
 
 import json
 
@@ -82,7 +82,7 @@ def protobuf_chain(count, kind):
     [avro_chain, avro_union, json_chain, json_union, json_enum, json_pattern, protobuf_chain],
 )
 @pytest.mark.long
-def test_work_grows_as_the_schema_does(make):
+def test_compatibility_check_scales_linearly_with_schema_size(make):
     """The number of pauses is proportional to the steps."""
 
     def pauses(count):
@@ -96,8 +96,7 @@ def test_work_grows_as_the_schema_does(make):
     assert pauses(1_200) < 5 * pauses(300)
 
 
-def test_work_has_a_limit():
-    """A parser stops when the steps are used up, and the message names the limit."""
+def test_parser_stops_at_the_step_limit():
     with counting_steps():
         schema_limits.spend(schema_limits.STEPS_MAX - 1_000)
         with pytest.raises(InvalidSchema, match="more than 4,000,000 steps"):
@@ -121,8 +120,7 @@ def test_work_has_a_limit():
     ],
     ids=["JSON", "messages", "options", "names before their definitions"],
 )
-def test_nesting_has_a_limit(parse, text):
-    """The message names it."""
+def test_deeply_nested_schema_is_rejected(parse, text):
     with pytest.raises(InvalidSchema, match=r"more than \d+ levels"):
         parse(text, {}, is_new=True)
 
@@ -151,8 +149,7 @@ VALUES = st.recursive(
 
 
 @given(VALUES, VALUES)
-def test_any_json_gets_a_verdict(one, other):
-    """Each value is tried as a schema, and in places of a valid one."""
+def test_arbitrary_json_is_rejected_or_has_a_stable_canonical_form(one, other):
     for schema in (one, {**record("R", one), "doc": other}, {"not": one, "default": other}):
         check_any_text(avro, json.dumps(schema))
         check_any_text(parse_json_schema, json.dumps(schema))
@@ -173,6 +170,5 @@ PARTS = [
 
 
 @given(st.lists(st.sampled_from(PARTS), max_size=6))
-def test_any_protobuf_text_gets_a_verdict(parts):
-    """The parts are declarations and stray tokens."""
+def test_arbitrary_protobuf_is_rejected_or_has_a_stable_canonical_form(parts):
     check_any_text(protobuf, f'syntax = "proto3"; message M {{ {" ".join(parts)} }}')

@@ -41,8 +41,7 @@ class _Watched:
             self._running -= 1
 
 
-async def test_requests_at_the_same_time_apply_each_record_in_order() -> None:
-    """One reads after the other, and each returns with the newest state."""
+async def test_concurrent_requests_read_the_schemas_topic_one_at_a_time() -> None:
     async with AsyncCluster(1) as cluster:
         watched = _Watched(cluster)
         topic = SchemaTopic(watched)  # type: ignore[arg-type]
@@ -60,7 +59,7 @@ def mode_of(subject: str) -> list[RegistryRecord]:
 
 
 @pytest.mark.parametrize("saved", ["a", "ab", "abc"])
-async def test_state_is_that_of_the_topic_after_any_restore(saved: str) -> None:
+async def test_registry_state_follows_the_topic_after_a_snapshot_restore(saved: str) -> None:
     """The snapshot has fewer, as many or more records than the registry has read."""
     async with AsyncCluster(1) as cluster:
         topic = SchemaTopic(cluster)
@@ -90,7 +89,7 @@ async def test_state_stays_if_retention_deletes_all_records() -> None:
         assert topic.state.places_with("MODE") == ["a", "b"]
 
 
-def test_broker_that_does_not_answer_causes_an_error() -> None:
+def test_unresponsive_broker_causes_a_timeout_error() -> None:
     """No call waits without a limit, and the registry works again afterwards."""
 
     async def body(cluster: AsyncCluster) -> None:
