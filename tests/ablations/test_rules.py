@@ -32,7 +32,7 @@ def _virtual_s(mutation: str) -> float:
 
 
 def _often() -> set[str]:
-    """Return the quickest ablation of each rule, where no schedule shows the rule already."""
+    """Return the quickest ablation of each rule that no quorum schedule covers."""
     chosen = set()
     for found in ABLATIONS.values():
         quickest = min(found, key=_virtual_s)
@@ -67,7 +67,7 @@ def runs() -> Iterator[Runs]:
 def test_trial_breaks_an_invariant_without_the_rule_and_none_with_it(
     mutation: str, runs: Runs
 ) -> None:
-    """The invariant is named; where the recorded seed is stale another one is looked for."""
+    """If the recorded seed is stale, the test searches for another one."""
     replay, meant = RECORDED[mutation], MUTATIONS[mutation].caught_by
     if replay is not None:
         case = Case(mutation, replay.seed, replay.virtual_s, planted=True)
@@ -90,7 +90,7 @@ def test_trial_breaks_an_invariant_without_the_rule_and_none_with_it(
 
 @pytest.mark.parametrize("mutation", EXPLORED)
 def test_schedule_breaks_an_invariant_without_the_rule_and_none_with_it(mutation: str) -> None:
-    """Rules of the quorum need no cluster: messages in any order, crashes and power losses do."""
+    """Quorum rules need no cluster: reordered messages, crashes and power losses are enough."""
     seed, rule, changing = EXPLORED[mutation]
     assert explore(seed, mutation, changing=changing) == rule
     assert explore(seed, changing=changing) is None
