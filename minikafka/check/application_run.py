@@ -84,7 +84,7 @@ class RunStep(NamedTuple):
         number: of the result.
         automatic: True for a commit that the application did not request.
         ending: True for a commit that the application requested after SIGTERM.
-        clean: True if a program stopped with exit code 0.
+        clean: True if a program stopped with exit code 0, or with 143 after SIGTERM.
     """
 
     at_s: float
@@ -229,14 +229,14 @@ class ApplicationRun:
                 return episode, end_s
         return episodes[-1], inf
 
-    def excuses_repeats(self, since_s: float, until_s: float) -> bool:
+    def excuses_repeats(self, since_s: float, until_s: float, record: str = "") -> bool:
         """Return True if a fault between two times forces an at-least-once consumer to repeat work.
 
         An orderly rebalance does not, and neither does a response that an idempotent producer loses.
+        If `record` is given, the refusal of another record's result does not either.
         """
         kinds = {"killed", "stopped", "disrupted", "failed", "refused"}
         if not self.usage.idempotent:
             kinds.add("fault")
-        return any(
-            step.kind in kinds and since_s <= step.at_s <= until_s for step in self.steps
-        )
+        faults = (s for s in self.steps if s.kind in kinds and since_s <= s.at_s <= until_s)
+        return any(not (record and step.records) or record in step.records for step in faults)

@@ -17,22 +17,28 @@ FATES: Mapping[str, Mapping[str, str]] = {
     "lose-response": {"topic": "lose-response", "receiver": "store-cut", "relay": "store-cut"},
     "cut": {"receiver": "store-down", "relay": "store-down"},
     "slow": dict.fromkeys(ALL_SINKS, "slow-result"),
+    "hold-response": dict.fromkeys(("topic", "receiver", "relay"), "slow-result"),
     "outage": dict.fromkeys(ALL_SINKS, "store-down") | {"topic": "refuse"},
 }
 """What can happen to a write, and for each kind of sink the `--fault` that this belongs to.
 
-`hold` and `outage` also apply to all later writes, whereas `slow` and `cut` let them pass.
+`hold`, `hold-response` and `outage` also apply to all later writes; the others let them pass.
 """
 SECOND_EVENTS: Mapping[str, tuple[str, str]] = {
     "refuse-commit": ("refuse-commit", FAULTS["refuse-commit"]),
     "rebalance": ("second-instance", "a rebalance"),
     "stop": ("stop", FAULTS["stop"]),
     "error": ("", "another failed write"),
+    "leader-change": ("rolling-restart", "new leaders of the input"),
     "kill": ("kill", "a kill before a result"),
 }
 """The events that can follow a fate, each with its `--fault` and its words in a verdict."""
 
-_FATE_WORDS = {"hold": "held writes", "cut": "a cut connection"}
+_FATE_WORDS = {
+    "hold": "held writes",
+    "hold-response": "held responses",
+    "cut": "a cut connection",
+}
 
 
 class SinkName(NamedTuple):

@@ -343,7 +343,9 @@ class _Judge:
             since_s = min(since_s, stored[0].at_s)
         if repeat.cause is AnomalyCause.RETRY:
             return False  # its producer is not idempotent
-        is_excused = self._assigned.excuses_repeats(since_s, until_s)
+        is_of_record = repeat.anomaly == "duplicated" and repeat.record in self._run.inputs
+        record = repeat.record if is_of_record else ""
+        is_excused = self._assigned.excuses_repeats(since_s, until_s, record)
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
 
 

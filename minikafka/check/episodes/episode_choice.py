@@ -29,6 +29,23 @@ from minikafka.core.base.words import listed
 
 _ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power", "refuse-commit")
 """Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
+_CHEAP_FATES = ("error", "hold", "lose-response", "cut", "slow")
+_CHEAP_EVENTS = ("refuse-commit", "rebalance", "error")
+_COSTLY_DEFAULTS = (
+    "error-start",
+    "hold-start+rebalance",
+    "error-middle+stop",
+    "hold-response-middle+stop",
+    "hold-middle+leader-change",
+)
+"""A part that needs a start of the program or a replicated cluster meets only one or two fates."""
+_DEFAULT_AT: Mapping[str, tuple[str, ...]] = {
+    "topic": ("outage-middle",),
+    "receiver": (),
+    "relay": ("error-first", "hold-middle+kill"),
+    "sqlite": ("hold-first+rebalance", "hold-first+leader-change", "slow-first+kill"),
+}
+"""The combinations that make up for what the other episodes cannot do at a kind of sink."""
 
 
 class EpisodeChoice:
@@ -160,7 +177,7 @@ class EpisodeChoice:
         assert sink is not None
         faults = {episode.fault}
         if episode.event == "error":
-            if episode.fate in ("hold", "outage") or sink.kind == "sqlite":
+            if episode.fate in ("hold", "hold-response", "outage") or sink.kind == "sqlite":
                 return False  # no further write gets through
             faults.add(FATES["error"][sink.kind])
         elif episode.event:
@@ -172,31 +189,27 @@ class EpisodeChoice:
         if episode.position == "start" and not self._baseline.usage.commits:
             return False
         obstacles = self._reasons.keys() & faults
+        if episode.event == "leader-change" and not self._baseline.topics:
+            obstacles.add(episode.event)
         if self._baseline.usage.has_classic_group and self._baseline.topics:
             obstacles -= {"second-instance"}  # a heartbeat can start the rebalance
         return not obstacles and faults <= set(self._options.faults)
 
     def _is_default(self, episode: Episode) -> bool:
-        """Return True for a generated episode that is worth its time in every check.
-
-        The position and the second event vary one at a time, and those that cost a restart are
-        combined with few fates. Further sinks only get the fates that no named episode has.
-        """
+        """Return True for a generated episode that is worth its time in every check."""
         if episode.sink is None:
             return True
-        fate, position, event = episode.fate, episode.position, episode.event
-        if episode.sink.kind == "sqlite":
-            return (fate, event) in (("hold", "rebalance"), ("slow", "kill"))
-        if fate == "outage":
-            return episode.sink.kind == "topic" and position == "middle" and not event
-        if "." in episode.name or event == "kill":
-            is_kill = (fate, event) == ("hold", "kill") and episode.sink.kind == "relay"
-            return position == "middle" and (is_kill or (fate, event) == ("error", ""))
-        if position == "start":
-            return (fate, event) in (("error", ""), ("hold", "rebalance"))
-        if position == "middle":
-            return event != "stop" or fate in ("error", "hold")
-        return not event and (position == "last" or episode.fault == "store-error")
+        name, _, further_sink = episode.name.partition(".")
+        if name in _DEFAULT_AT[episode.sink.kind]:
+            return True
+        if further_sink:
+            return name == "error-middle"
+        # Among the parts that cost no restart, the position and the event vary one at a time.
+        if episode.fate in _CHEAP_FATES and episode.event in ("", *_CHEAP_EVENTS):
+            is_varied = episode.position == "last" and not episode.event
+            if is_varied or episode.position == "middle":
+                return True
+        return name in _COSTLY_DEFAULTS
 
     # --- the episodes of a check -----------------------------------------------------------------
 

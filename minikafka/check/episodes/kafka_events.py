@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from minikafka.check.episodes.stage import WORK_S, Stage
+from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
 from minikafka.check.process.run_context import BROKERS
 from minikafka.check.process.sinks import Disturbance, fault_rule
 from minikafka.cluster.internals import image_of
@@ -72,6 +72,22 @@ async def cut_power_of_leader(stage: Stage) -> bool:
     await cluster.wait_in_sync(timeout=run.context.timeout_s)
     run.view.note_activity()
     return is_met
+
+
+async def move_input_leaders(stage: Stage) -> bool:
+    """Give each input partition another leader, and let the consumer find it."""
+    run = stage.run
+    has_moved = False
+    for topic, partition in stage.usage.located:
+        followers = run.cluster.isr(topic, partition) - {run.cluster.leader(topic, partition)}
+        if followers:  # --config can leave a topic with one replica
+            await run.cluster.move_leader(topic, partition, min(followers))
+            has_moved = True
+    if has_moved:
+        run.recorder.add("event", text="the input partitions got new leaders")
+        await run.feed.write(min(stage.portions.during, stage.spare_count), at_once=False)
+        await stage.until(lambda: run.progress.has_caught_up, TIMER_S / 2)
+    return has_moved
 
 
 async def restart_brokers(stage: Stage) -> bool:

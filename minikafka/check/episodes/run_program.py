@@ -32,7 +32,7 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
         TopicsMissing: the first run needs more topics.
     """
     events = {episode.event for episode in plan.episodes}
-    replicas = BROKERS if events & {"power", "rolling-restart"} else 1
+    replicas = BROKERS if events & {"power", "rolling-restart", "leader-change"} else 1
     voters = BROKERS if "rolling-restart" in events else 1
     async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
         await _create_topics(context.cluster, given, plan, options.output)

@@ -34,9 +34,8 @@ def schedule_runs(episodes: Sequence[Episode], capacity: int, jobs: int) -> list
         candidates = [run for run in runs if len(run) < capacity]
         if episode.position == "start":
             candidates = [run for run in candidates if all(e.position != "start" for e in run)]
-        if (
-            episode.fate == "slow"
-        ):  # its extra partitions would take writes away from the leader
+        if episode.fate == "slow" or episode.event == "leader-change":
+            # These need other partitions or replicas than a power loss does.
             candidates = [run for run in candidates if all(e.event != "power" for e in run)]
         if candidates:
             min(candidates, key=lambda run: sum(map(_cost, run))).append(episode)

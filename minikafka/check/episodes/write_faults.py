@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack
 from itertools import chain, repeat
 
-from minikafka.check.episodes.kafka_events import refusing_commit
+from minikafka.check.episodes.kafka_events import move_input_leaders, refusing_commit
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
 from minikafka.check.process.program_supervisor import GRACE_S
 from minikafka.check.process.sinks import Action, WriteGate, fault_rule
@@ -32,6 +32,7 @@ _ACTIONS: Mapping[str, Action] = {
     "lose-response": "lose-response",
     "cut": "cut",
     "slow": "hold",
+    "hold-response": "hold-response",
     "outage": "down",
 }
 
@@ -158,23 +159,24 @@ class _WriteFault:
         waiting: Action = "delay" if event == "stop" else "hold"
         if fate == "hold":
             return repeat(waiting)
-        if fate == "outage":
-            return repeat("down")
+        if fate in ("outage", "hold-response"):
+            return repeat(_ACTIONS[fate])
         if event == "error":
             return (_ACTIONS[fate], "pass", "error")
         if event and event != "refuse-commit" and fate != "slow":
-            return chain(
-                [_ACTIONS[fate]], repeat(waiting)
-            )  # the recovery lasts until the event
+            # The recovery lasts until the event.
+            return chain([_ACTIONS[fate]], repeat(waiting))
         return (_ACTIONS[fate],)
 
     def _announcement(self) -> str:
         one = {"topic": "the writes to one broker", "sqlite": "each write in turn"}
         texts = {
             "hold": "began to hold all writes",
+            "hold-response": "began to store writes without responding",
             "slow": f"began to hold {one.get(self._kind, 'one write')}",
         }
-        return f"{self._sink.name} {texts[f]}" if (f := self._episode.fate) in texts else ""
+        text = texts.get(self._episode.fate)
+        return f"{self._sink.name} {text}" if text else ""
 
     def _writes_to_skip(self) -> int:
         episode = self._episode
@@ -256,10 +258,12 @@ class _WriteFault:
             return await self._terminate()
         if episode.event == "rebalance":
             return await self._rebalance()
+        if episode.event == "leader-change":
+            return await move_input_leaders(stage)
         if episode.fate == "outage":
             await self._outlast_retries()
         else:
-            await stage.until_idle(lambda: self._gate.count > 1 and episode.fate != "hold")
+            await stage.until_idle(lambda: episode.event == "error" and self._gate.count > 1)
         if episode.event == "error" and episode.fate != "slow":
             await stage.until(  # the program may back off before its next write
                 lambda: self._gate.count > 1 or not self._run.progress.lacking(), HOLD_S

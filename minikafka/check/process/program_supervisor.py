@@ -167,7 +167,9 @@ class ProgramSupervisor:
             elif each.is_ended_by_check and code in (None, -signal.SIGTERM):
                 self._recorder.ended("killed")
             else:
-                self._recorder.ended("stopped", how, clean=code == 0)
+                # A JVM exits with this code when its shutdown hooks have run.
+                is_orderly = each.is_ended_by_check and code == 128 + signal.SIGTERM
+                self._recorder.ended("stopped", how, clean=code == 0 or is_orderly)
             if not self._instances and not each.is_ended_by_check:
                 self.exits.append(1 if code is None else code)
             await self.expire()

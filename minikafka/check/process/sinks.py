@@ -13,7 +13,9 @@ from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 
-Action: TypeAlias = Literal["pass", "hold", "delay", "error", "cut", "down", "lose-response"]
+Action: TypeAlias = Literal[
+    "pass", "hold", "delay", "error", "cut", "down", "hold-response", "lose-response"
+]
 """What happens to one write. `delay` is a `hold` that leaves the write in the program if it can."""
 Disturbance: TypeAlias = AbstractContextManager[Callable[[], bool]]
 """A fault that lasts for a block. Its value returns True once the fault has met a request."""
@@ -120,6 +122,7 @@ _PRODUCE_RULES: Mapping[Action, Mapping[str, Any]] = {
     "delay": {"error": "NOT_LEADER_OR_FOLLOWER"},  # producers retry this
     "error": {"error": "TOPIC_AUTHORIZATION_FAILED"},  # but not this
     "down": {"error": "TOPIC_AUTHORIZATION_FAILED"},
+    "hold-response": {"hold": True, "after": True},
     "lose-response": {"drop": True, "after": True},
 }
 
@@ -212,11 +215,13 @@ class GatedSink(Sink):
             if has_left():
                 gate.recorder.add("failed", text="the program stopped waiting for a held write")
             return "pass"
-        return action
+        return "pass" if action == "hold-response" else action
 
     async def may_respond(self) -> bool:
         """Return False if a response must be lost, because it confirms a stored write."""
         gate = self._gate
+        if gate is not None and gate.has_met() and gate.upcoming == "hold-response":
+            await gate.until_open()
         before = self._results_before
         if gate is None or gate.read_results is None or before is None or gate.has_met():
             return True

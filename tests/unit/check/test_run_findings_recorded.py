@@ -155,6 +155,7 @@ def test_spare_records_excuse_a_total_without_an_id() -> None:
         ("killed", AnomalyCause.COMMIT_LATE, False),
         ("disrupted", AnomalyCause.READ_AGAIN, False),
         ("failed", AnomalyCause.READ_AGAIN, False),
+        ("refused", AnomalyCause.READ_AGAIN, True),  # of another record
         ("rebalanced", AnomalyCause.REBALANCED, True),
         ("fault", AnomalyCause.SENT_AGAIN, True),  # the producer is idempotent
     ],
@@ -163,7 +164,7 @@ def test_fault_that_took_place_decides_whether_a_repeat_is_avoidable(kind, cause
     calm, faulty = recorded_runs("commit-last")
     steps = [step for step in faulty.steps if step.kind != "started"]
     faulty.steps = [
-        step._replace(kind=kind) if step.kind == "killed" else step for step in steps
+        step._replace(kind=kind, number=1) if step.kind == "killed" else step for step in steps
     ]
     baseline = baseline_of(options_of("commit-last"), ["orders"], [calm])
     (finding,) = run_findings(faulty, baseline, "worker", 0)
