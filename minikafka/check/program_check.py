@@ -7,6 +7,7 @@ import os
 import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from itertools import count, pairwise
 from pathlib import PurePath
 from typing import Literal
@@ -189,12 +190,17 @@ class ProgramCheck:
                 "into a field of --input that the results keep, and leave out --compare"
             )
         self._jobs = self._jobs_for(first.usage.load)
-        sources = input_sources(options)
-        is_endless = not options.feed and all(source.template is not None for source in sources)
-        if self._may_share(rough) and is_endless and options.records is None:
+        if self._may_share(rough) and self._is_input_extensible:
             with suppress(CheckImpossible):  # the program may know only the usual records
                 return await self._baseline_with_further(rough)
         return (await self._run_in_other_orders(rough, self._input))[0]
+
+    @cached_property
+    def _is_input_extensible(self) -> bool:
+        """True if the records come from templates, and the user has not chosen their number."""
+        options = self._options
+        has_templates = all(source.template is not None for source in input_sources(options))
+        return has_templates and not options.feed and options.records is None
 
     def _may_share(self, baseline: Baseline) -> bool:
         """Return True if several episodes may take place in one run."""
@@ -302,7 +308,14 @@ class ProgramCheck:
     ) -> tuple[ObservedRun, list[Finding]]:
         baseline = self._baseline
         is_shared = self._capacity > 1
-        plan = RunPlan("", episodes, is_shared, baseline=baseline, wait_factor=wait_factor)
+        plan = RunPlan(
+            "",
+            episodes,
+            is_shared,
+            uses_all_input=not self._is_input_extensible,
+            baseline=baseline,
+            wait_factor=wait_factor,
+        )
         run = await self._run(plan, self._input)
         refuse_old_results(baseline, run, self._first)
         if is_shared:

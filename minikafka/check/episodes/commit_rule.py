@@ -13,6 +13,8 @@ from minikafka.core.base.errors import KafkaError
 
 READING_MAX_S = 0.1
 """If reading the results takes longer, commits do not wait for it, and are tested afterwards."""
+HELD_COMMITS_MAX = 100
+"""The same holds for further commits of an episode, because each reading covers all results."""
 
 
 class CommitRule:
@@ -70,9 +72,12 @@ class CommitRule:
         """
         run = self._run
         arrived = asyncio.Event()
+        held = 0
+        pause_s = READING_MAX_S
 
         def holds_response() -> bool:
-            if is_armed() and run.results.quickest_s < READING_MAX_S:
+            is_affordable = held < HELD_COMMITS_MAX and run.results.quickest_s < READING_MAX_S
+            if is_armed() and is_affordable:
                 arrived.set()
             return arrived.is_set()
 
@@ -81,10 +86,12 @@ class CommitRule:
             arrived.clear()
             with run.cluster.faults.add(rule) as hold:
                 with suppress(TimeoutError):  # a commit that was not held is tested now
-                    async with asyncio.timeout(READING_MAX_S):
+                    async with asyncio.timeout(pause_s):
                         await arrived.wait()
+                began_s = run.recorder.now()
                 if arrived.is_set():
-                    end_s = run.recorder.now() + READING_MAX_S
+                    held += 1
+                    end_s = began_s + READING_MAX_S
                     while not hold.on_release and run.recorder.now() < end_s:  # noqa: ASYNC110
                         await asyncio.sleep(POLL_S / 20)  # the commit has not taken effect yet
                     self._read_offsets()
@@ -93,6 +100,7 @@ class CommitRule:
                 if is_armed() and await self.is_broken() and is_armed():
                     on_broken()
                     return
+                pause_s = max(READING_MAX_S, run.recorder.now() - began_s)
 
     def _read_offsets(self) -> None:
         """Ask the coordinator, because the steps show a commit only with its response."""

@@ -49,7 +49,7 @@ class EpisodePlayer:
         waiting = list(run.plan.episodes)
         while waiting:
             run.episode = waiting[0]
-            stage = Stage(run, waiting[0])
+            stage = Stage(run, waiting[0], len(waiting))
             if run.played and len(run.feed.left) < stage.portions.total:
                 break
             run.played.append(stage.report)
@@ -61,6 +61,9 @@ class EpisodePlayer:
                 waiting.pop(0)  # otherwise the kill came before the fault, which is still due
             else:
                 stage.report.is_complete = False
+        if run.plan.uses_all_input and not waiting and run.feed.left:
+            await run.feed.write(len(run.feed.left))
+            run.progress.canaries = run.feed.latest
         run.feed.end_input()
 
     async def _play(self, stage: Stage) -> None:
@@ -130,7 +133,7 @@ class EpisodePlayer:
                 stage.usage.commit_s is not None and stage.is_idle()
             )
 
-        await run.until(lambda: has_recovered() or run.is_over())
+        await run.until(lambda: has_recovered() or run.is_idle or run.is_over())
         await run.results.read()
         stage.report.repeated = stage.baseline.repeated(run.results.results)
         is_alone = run.supervisor.instances == 1 and not run.has_given_up

@@ -44,13 +44,16 @@ def shared_portions(partitions: int) -> Portions:
 class Stage:
     """One episode in a run.
 
+    Args:
+        waiting: the number of episodes that are still to be played, with this one.
+
     Attributes:
         report: what has taken place so far.
         has_met: returns True once the first fault has taken place.
         is_ended: True if the check has killed the program or sent it SIGTERM.
     """
 
-    def __init__(self, run: ProgramRun, episode: Episode) -> None:
+    def __init__(self, run: ProgramRun, episode: Episode, waiting: int) -> None:
         assert run.plan.baseline is not None
         self.run = run
         self.episode = episode
@@ -58,18 +61,20 @@ class Stage:
         self.usage = self.baseline.usage
         self.draws = Seeds(episode.seed).generator("program")
         self.has_input = bool(run.feed.left or run.recorder.inputs)
-        self.portions = self._portions()
+        self.portions = self._portions(waiting)
         self.rule = CommitRule(run)
         self.report = PlayedEpisode(episode.name, run.recorder.now())
         self.has_met: Callable[[], bool] = lambda: bool(self.report.faults)
         self.is_ended = False
 
-    def _portions(self) -> Portions:
+    def _portions(self, waiting: int) -> Portions:
         count = len(self.run.feed.left)
         partitions = len(self.usage.located)
         if self.run.plan.is_shared:
             _, backlog, during = shared_portions(partitions)
             before = 0 if self.run.recorder.inputs else during
+            if self.run.plan.uses_all_input:
+                backlog = max(backlog, (count - before) // waiting - 3 * during)
         else:
             before = self.draws.randint(count // 10, count * 2 // 5)
             backlog = max(1, count * 3 // 10)

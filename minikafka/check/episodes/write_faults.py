@@ -229,6 +229,8 @@ class _WriteFault:
             self._run.recorder.add("event", text=f"{self._sink.name} accepted writes again")
         if event != "stop" and (not is_effective or stage.report.not_covered):
             return 0
+        if event and not self._episode.is_generated:
+            return int(has_followed)  # its fate only prepares for the event
         return 2 if has_followed else 1
 
     async def _meet_write(self) -> bool:

@@ -49,7 +49,7 @@ async def _feed_further(run: ProgramRun, portion: int) -> None:
         return set(run.feed.latest) - baseline.names_in(baseline.relevant(run.results.results))
 
     while True:
-        await run.until(lambda: not unfinished() or run.is_over())
+        await run.until(lambda: not unfinished() or run.is_idle or run.is_over())
         if not run.feed.left or run.clock.now() > end_s or len(unfinished()) == portion:
             break
         await run.feed.write(portion)

@@ -18,6 +18,7 @@ class RunPlan(Struct, frozen=True):
         number: the value of `{run}`.
         episodes: in the order in which they are played; none for a run without faults.
         is_shared: True if each episode takes only a part of the input.
+        uses_all_input: True if the episodes divide all input, because the user has chosen its size.
         feed: without a fault, `paced` writes the records over half a second. `burst` writes them
             at once and `single` one at a time, both beginning with the last partition.
         further: the number of records at the end of the input that only a quick program gets.
@@ -30,6 +31,7 @@ class RunPlan(Struct, frozen=True):
     number: str
     episodes: Sequence[Episode] = ()
     is_shared: bool = False
+    uses_all_input: bool = False
     feed: Literal["paced", "burst", "single"] = "paced"
     further: int = 0
     baseline: Baseline | None = None
