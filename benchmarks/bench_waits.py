@@ -3,7 +3,7 @@
 The work runs in a thread, alone and then while the main thread waits for it. The figures are for the
 whole process, and include decoding the records that a wait returns.
 
-    python -m benchmarks.bench_waits [--records 100000] [--topics 1] [--rounds 2]
+    python -m benchmarks.bench_waits [--records 100000] [--topics 1] [--rounds 1]
 """
 
 from __future__ import annotations
@@ -51,19 +51,27 @@ class Scenario:
                     producer.produce(topic, bytes(100), partition=step % 3)
                 producer.flush()
 
-    def join(self) -> None:
-        """Join the group, and read the first records."""
+    def _subscribe(self) -> Consumer:
         group = {"group.id": "billing", "auto.offset.reset": "earliest"}
-        self._consumers.append(Consumer(self._config | group))
-        self._consumers[0].subscribe(self.topics)
-        self._consumers[0].consume(STEP, TIMEOUT_S)
+        consumer = Consumer(self._config | group)
+        consumer.subscribe(self.topics)
+        self._consumers.append(consumer)
+        return consumer
+
+    def join(self) -> None:
+        """Join the group, and read until each partition has delivered a record."""
+        consumer = self._subscribe()
+        seen = set()
+        while len(seen) < 3 * len(self.topics):
+            records = consumer.consume(STEP, TIMEOUT_S)
+            seen.add((records[0].topic(), records[0].partition()))
 
     def consume(self) -> None:
         """Read and commit all records."""
-        self.join()
-        for _ in range(self.per_topic * len(self.topics) // STEP - 1):
-            self._consumers[0].consume(STEP, TIMEOUT_S)
-            self._consumers[0].commit(asynchronous=False)
+        consumer = self._subscribe()
+        for _ in range(self.per_topic * len(self.topics) // STEP):
+            consumer.consume(STEP, TIMEOUT_S)
+            consumer.commit(asynchronous=False)
 
     def close_consumers(self) -> None:
         """Leave the group."""
@@ -126,9 +134,9 @@ def measure(scenario: Scenario, rounds: int) -> Iterator[tuple[str, float, float
 
 
 def main(
-    records: Annotated[int, typer.Option(min=10_000, help="records in all topics")] = 100_000,
+    records: Annotated[int, typer.Option(min=20_000, help="records in all topics")] = 100_000,
     topics: Annotated[int, typer.Option(min=1, max=200, help="number of topics")] = 1,
-    rounds: Annotated[int, typer.Option(min=1, help="measurements of each row")] = 2,
+    rounds: Annotated[int, typer.Option(min=1, help="measurements of each row")] = 1,
 ) -> None:
     """Measure each wait."""
     subject = f"records: {records:,}; topics: {topics}"

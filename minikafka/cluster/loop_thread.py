@@ -24,6 +24,9 @@ P = ParamSpec("P")
 CLOSE_S = 30.0
 """How long `close` waits for the thread."""
 
+_HANDOVER_S = 0.0005
+"""The approximate processor time for passing a call to the loop's thread and back."""
+
 _CLOSED = "the cluster is closed: create a new one"
 
 
@@ -55,7 +58,7 @@ class LoopThread:
     `open_` runs first on the loop, and `close_` last.
 
     Attributes:
-        called_s: the processor time that the loop has spent in the functions of `call`.
+        called_s: the processor time that `call` has cost so far.
     """
 
     def __init__(
@@ -156,7 +159,7 @@ class LoopThread:
             try:
                 return function(*args, **kwargs)
             finally:
-                self.called_s += thread_time_s() - began_s
+                self.called_s += thread_time_s() - began_s + _HANDOVER_S
 
         return self.run(called())
 

@@ -25,6 +25,8 @@ REST_RATIO = 15
 """A wait rests this many times as long as a check takes."""
 _WAKE_S = 0.0002
 """The approximate cost of waking a waiter, which is added to the cost of each check."""
+_GROWTH_MAX = 8
+"""A check that is this much slower than the last has met an import or a garbage collection."""
 _UNPACED_S = 0.002
 """A wait does not rest until its checks have cost this much, so short waits end at once."""
 _UNFINISHED_S = 0.5
@@ -58,8 +60,7 @@ class Pace:
 
     def rest_s(self, cost_s: float) -> float:
         """Return the rest after a check that took this much processor time."""
-        # A single slow check is usually caused by an import or a garbage collection.
-        usual_s = min(cost_s, self._previous_s) + _WAKE_S
+        usual_s = min(cost_s, _GROWTH_MAX * self._previous_s) + _WAKE_S
         self._previous_s = cost_s
         self._total_s += usual_s
         return REST_RATIO * usual_s if self._total_s > _UNPACED_S else 0.0
