@@ -129,7 +129,9 @@ class Truth:
             self._progress("counting the records")
             self.commits = {
                 (group.name, *place): each.committed
-                for group in simulation.cluster.groups()
+                for broker in simulation.cluster.overview(with_topics=False).brokers
+                if broker.condition != "down"
+                for group in simulation.cluster.groups(broker.id)
                 for place, each in group.offsets.items()
             }
             await simulation.sleep(QUIET_S)

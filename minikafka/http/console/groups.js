@@ -61,13 +61,13 @@ function makeGroup(group) {
 function fillGroup(card, group) {
   const { parts } = card;
   card.group = group;
-  const lags = group.offsets.map((each) => each.lag).filter((lag) => lag !== null);
+  const lags = group.offsets.map((each) => each.lag);
   const lag = lags.reduce((sum, each) => sum + each, 0);
   setText(parts.state, group.state);
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
   const facts = [group.type, counted(group.members.length, "member"), `coordinator ${group.coordinator}`];
   setText(parts.facts, facts.join(" · "));
-  setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${count(lag)}`);
+  setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
   const times = group.samples.map(([time]) => time);
   const most = Math.max(0, ...group.samples.map(([, each]) => each));
   const span = times.at(-1) - times[0];
