@@ -11,7 +11,7 @@ from minikafka.sim.simulation import Simulation
 
 
 @pytest.mark.long
-def test_no_scenario_ends_early() -> None:
+def test_every_admin_scenario_completes_without_faults() -> None:
     """A trial ignores a scenario that fails, so a wrong request would check nothing there."""
 
     async def scenario(s: Simulation) -> dict[str, str]:

@@ -36,7 +36,7 @@ FOLLOWED = {
 """The number of messages with such advice in each module."""
 
 
-def test_each_advice_about_a_file_has_a_test():
+def test_every_error_message_that_advises_a_file_operation_has_a_test():
     """A new message makes this test fail, until a test follows it and `FOLLOWED` counts it."""
     advice = re.compile(
         r"(?i)\b(delete|move|restore) (it(:|,| to| from)|its whole|their d|the file)|run this in"
@@ -117,8 +117,9 @@ def outcome(scenario, brokers=3, **options):
         ("compaction-checkpoint", "restore"),
     ],
 )
-def test_damaged_small_file_of_the_next_leader(file, verb):
-    """Each way that the message offers works."""
+def test_following_the_advice_for_a_damaged_checkpoint_or_metadata_file_keeps_all_records(
+    file, verb
+):
 
     async def scenario(s):
         last, name = await filled(s), f"t-0/{file}"
@@ -133,7 +134,7 @@ def test_damaged_small_file_of_the_next_leader(file, verb):
     assert outcome(scenario) == VALUES
 
 
-def test_file_of_another_log_is_moved_out():
+def test_broker_starts_after_a_foreign_segment_is_removed_as_advised():
     """Its offsets are too far from the log's to be a hole."""
 
     async def scenario(s):
@@ -146,8 +147,7 @@ def test_file_of_another_log_is_moved_out():
     assert outcome(scenario) == VALUES
 
 
-def test_damaged_metadata_is_moved_away():
-    """The broker copies the metadata, and keeps its partitions."""
+def test_moving_a_damaged_metadata_log_away_keeps_all_records():
 
     async def scenario(s):
         last = await filled(s)
@@ -175,8 +175,7 @@ def test_only_voter_is_restored_from_a_backup():
     assert outcome(scenario, brokers=1) == VALUES
 
 
-def test_hole_without_a_copy_is_given_up(caplog):
-    """Only the damaged record is gone."""
+def test_deleting_an_unrepairable_range_loses_only_the_damaged_record(caplog):
 
     async def scenario(s):
         only = await filled(s, [2])
@@ -193,7 +192,9 @@ def test_hole_without_a_copy_is_given_up(caplog):
 
 
 @pytest.mark.parametrize("way", ["start", "empty", "unclean"])
-def test_old_backup_waits_for_the_other_replica_or_is_told_to_lead(caplog, way):
+def test_replica_restored_from_an_old_backup_waits_for_its_peer_or_an_unclean_election(
+    caplog, way
+):
     """If the user does not wait, the other replica sets the newer record aside."""
 
     async def scenario(s):

@@ -231,14 +231,16 @@ def check(folder, mishap, victim, ending, min_isr, orders):
         if ending != "kill" or not mishap.endswith(".kafka_cleanshutdown")
     ],
 )
-def test_no_mishap_loses_anything_in_any_order(tmp_path, mishap, ending, victim, min_isr):
+def test_file_mishap_on_one_broker_loses_no_data_in_any_start_order(
+    tmp_path, mishap, ending, victim, min_isr
+):
     """The brokers of one process close and start at once; separate ones stop and start in turn."""
     orders = {"close": [AT_ONCE], "stop": ORDERS, "kill": [AT_ONCE, *ORDERS]}[ending]
     check(tmp_path, mishap, victim, ending, min_isr, orders)
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_mistake_of_the_last_broker_loses_nothing(tmp_path, mistake):
+def test_file_mistake_on_the_last_broker_to_start_loses_no_data(tmp_path, mistake):
     """After a kill, the controller elects the broker that registers last."""
     check(tmp_path, mistake, 3, "kill", 1, [BROKERS])
 
@@ -247,7 +249,7 @@ def test_mistake_of_the_last_broker_loses_nothing(tmp_path, mistake):
 @pytest.mark.parametrize(
     "options", [{}, {"version": "3.9"}, {"config": {"unclean.leader.election.enable": True}}]
 )
-def test_empty_voter_does_not_elect_one_that_lacks_a_topic(order, options):
+def test_empty_voter_does_not_elect_a_controller_with_stale_metadata(order, options):
     """Broker 1 was down when the topic was created, so only broker 2 has it."""
 
     async def scenario(s):
@@ -290,8 +292,7 @@ def test_unverified_log_still_waits_after_a_clean_restart_unless_comparison_is_o
     )
 
 
-def test_empty_voter_goes_on_when_the_missing_one_starts_empty():
-    """Both copy everything from the only intact broker."""
+def test_quorum_recovers_when_two_of_three_voters_start_with_empty_disks():
 
     async def scenario(s):
         await s.cluster.produce("t", b"a")

@@ -10,8 +10,7 @@ from minikafka.sim.simulation import Simulation
 
 @pytest.mark.parametrize("fault", ["cut", "pause"])
 @pytest.mark.parametrize("broker", [1, 2, 3])
-def test_topic_is_created_without_any_one_broker(broker: int, fault: str) -> None:
-    """One of the three is the controller."""
+def test_topic_is_created_while_any_one_broker_is_unreachable(broker: int, fault: str) -> None:
 
     async def scenario(s: Simulation) -> list[int | None]:
         if fault == "pause":

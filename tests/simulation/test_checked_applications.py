@@ -59,8 +59,8 @@ ALSO: dict[str, Found] = {
 
 
 @pytest.mark.long
-def test_mistakes_are_named() -> None:
-    """The cause of each is found, and no other one but for repetitions after a fault."""
+def test_check_names_the_cause_of_each_known_application_bug() -> None:
+    """No other cause may be reported, except for duplicates after a fault."""
     enough = {f"{FAULTY}:{name}": mistake for name, mistake in MISTAKES.items()}
     for application, found in all_found(enough, RUNS).items():
         also = ALSO.get(application.partition(":")[2], set())
@@ -69,8 +69,7 @@ def test_mistakes_are_named() -> None:
 
 
 @pytest.mark.long
-def test_correct_applications_lose_nothing() -> None:
-    """With transactions they repeat nothing either."""
+def test_check_reports_no_loss_for_correct_applications() -> None:
     names = ("commits_after", "commits_finished", "commits_own_partition", "waits_at_end")
     allowed = dict.fromkeys(names, AT_LEAST_ONCE) | {"exactly_once": set()}
     found = all_found({f"{CORRECT}:{name}": None for name in allowed}, runs=3)
@@ -79,7 +78,7 @@ def test_correct_applications_lose_nothing() -> None:
 
 
 @pytest.mark.slow
-def test_settings_of_the_result_topic_are_named() -> None:
+def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     """The applications differ only in the topic that they create."""
     causes = {
         "has_one_replica": AnomalyCause.ONE_REPLICA,
@@ -102,10 +101,9 @@ def test_settings_of_the_result_topic_are_named() -> None:
     ("application", "transactions", "ignores_copies"),
     [("reads_uncommitted", True, False), ("deduplicates_in_memory", False, True)],
 )
-def test_run_without_faults_shows_how_the_application_works(
+def test_baseline_run_detects_transactions_and_deduplication(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
-    """Whether it uses transactions, and whether it ignores a record that it receives again."""
     options = CheckOptions(application=f"{FAULTY}:{application}", records=10)
     setup = to_builtins({"options": options, "input": input_of(options, [], {"orders": 3})})
     target = "minikafka.check.simulated.application_trial:run_application"
@@ -151,13 +149,13 @@ async def app(scope, receive, send):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["main", "app"])
-def test_service_runs_as_it_is(
+def test_check_finds_a_loss_in_an_unmodified_service(
     name: str,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],
 ) -> None:
-    """It has its address in its code, its own input, results without ids, and a log."""
+    """The service has a hard-coded address, its own input format and results without ids."""
     (tmp_path / "billing_service.py").write_text(SERVICE, "utf-8")
     monkeypatch.syspath_prepend(tmp_path)
     with pytest.raises(AssertionError, match="Lost: order-") as failure:

@@ -7,7 +7,7 @@ from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
-def test_second_leader_of_an_epoch_ends_the_run() -> None:
+def test_two_leaders_in_one_epoch_violate_an_invariant() -> None:
     """The observer must not replace the first leader before the rule C4 compares the two."""
 
     async def scenario(s: Simulation) -> None:

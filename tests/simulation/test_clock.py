@@ -49,8 +49,9 @@ def epochs(s: sim.Simulation) -> list[int]:
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_sessions_and_retention_end_in_an_advance_and_brokers_live_on(seed: int) -> None:
-    """Whatever the order of the packets: a killed member goes, a live one stays."""
+def test_clock_advance_expires_dead_members_and_old_records_but_keeps_leaders(
+    seed: int,
+) -> None:
 
     async def scenario(s: sim.Simulation) -> None:
         for name in ("first", "second"):

@@ -30,7 +30,7 @@ COMPACTIONS: Counter[str] = Counter()
 
 
 class Latest:
-    """What the last word on each key is: of those acknowledged, and of those that may be."""
+    """Tracks the latest acknowledged value of each key, and the writes with an unknown outcome."""
 
     def __init__(self) -> None:
         self.acknowledged: dict[bytes, tuple[int, bytes | None]] = {}
@@ -64,7 +64,7 @@ async def write(s: sim.Simulation, latest: Latest) -> None:
 
 
 async def compacted_state_outlives_faults(s: sim.Simulation) -> int:
-    """Write under faults; at the end every replica has the last acknowledged word on each key."""
+    """Write under faults, then check that every replica has each key's last acknowledged value."""
     await s.cluster.create_topic("state", partitions=1, replication_factor=3, config=TOPIC)
     latest = Latest()
     chaos = s.chaos(sim.kill, sim.power_loss, sim.pause, sim.partition, every=(1, 4), until=28)
@@ -96,5 +96,4 @@ def _check(s: sim.Simulation, latest: Latest) -> int:
 async def test_newest_value_of_each_key_outlives_faults_and_compaction(
     s: sim.Simulation,
 ) -> None:
-    """All replicas agree on the newest values, which are those acknowledged; all had gaps."""
     assert await compacted_state_outlives_faults(s) == 3

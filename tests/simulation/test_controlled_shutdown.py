@@ -1,7 +1,4 @@
-"""Shutting down in good order, and not: who leads meanwhile, and who may lead afterwards.
-
-The partition is on brokers 2 and 3; broker 1 is the controller.
-"""
+"""Elections after clean and unclean shutdowns of replicas 2 and 3. Broker 1 is the controller."""
 
 from __future__ import annotations
 
@@ -93,8 +90,8 @@ def at_registration(s: Simulation) -> list[PartitionImage]:
     return seen
 
 
-def test_leader_that_shuts_down_hands_over_before_it_goes() -> None:
-    """KIP-841: the others know the new leader when the old one is let go."""
+def test_controlled_shutdown_moves_leadership_before_the_broker_exits() -> None:
+    """KIP-841: the other brokers know the new leader before the old one exits."""
 
     async def scenario(s: Simulation) -> None:
         at_end: list[tuple[PartitionImage, int]] = []
@@ -112,8 +109,7 @@ def test_leader_that_shuts_down_hands_over_before_it_goes() -> None:
     ran(scenario, min_isr=1)
 
 
-def test_last_one_to_shut_down_waits_for_nobody() -> None:
-    """Where nobody can take over, the partition is left without a leader."""
+def test_last_replica_shuts_down_promptly_and_leaves_the_partition_leaderless() -> None:
 
     async def scenario(s: Simulation) -> None:
         await s.broker(2).shut_down()
@@ -128,8 +124,8 @@ def test_last_one_to_shut_down_waits_for_nobody() -> None:
     ran(scenario, min_isr=2)
 
 
-def test_who_shut_down_cleanly_leads_again_from_the_elr() -> None:
-    """KIP-966: it has all that was committed, though it was not the last one in sync."""
+def test_cleanly_stopped_replica_is_elected_from_the_elr() -> None:
+    """KIP-966: it has all committed records, although it was not the last ISR member."""
 
     async def scenario(s: Simulation) -> None:
         seen = at_registration(s)
@@ -145,8 +141,8 @@ def test_who_shut_down_cleanly_leads_again_from_the_elr() -> None:
     ran(scenario, min_isr=2)
 
 
-def test_killed_broker_is_eligible_no_more() -> None:
-    """KIP-966: SIGKILL is an unclean shutdown, though the disk kept all."""
+def test_killed_broker_is_removed_from_the_elr_when_it_registers() -> None:
+    """KIP-966: SIGKILL is an unclean shutdown, even if the disk lost nothing."""
 
     async def scenario(s: Simulation) -> None:
         seen = at_registration(s)
@@ -159,8 +155,7 @@ def test_killed_broker_is_eligible_no_more() -> None:
     ran(scenario, min_isr=2)
 
 
-def test_clean_shutdown_counts_once() -> None:
-    """A crash after a restart is unclean, even if the previous shutdown was clean."""
+def test_crash_is_unclean_even_if_the_previous_shutdown_was_clean() -> None:
 
     async def scenario(s: Simulation) -> None:
         await s.broker(3).shut_down()
@@ -176,8 +171,7 @@ def test_clean_shutdown_counts_once() -> None:
     ran(scenario, min_isr=2)
 
 
-def test_last_known_leader_leads_when_nobody_is_known_to_be_complete() -> None:
-    """KIP-966: after unclean shutdowns of all; it counts as an unclean election."""
+def test_last_known_leader_is_elected_uncleanly_if_isr_and_elr_are_empty() -> None:
 
     async def scenario(s: Simulation) -> None:
         s.broker(2).crash("kill")
@@ -196,8 +190,7 @@ def test_last_known_leader_leads_when_nobody_is_known_to_be_complete() -> None:
     ran(scenario, min_isr=2)
 
 
-def test_unclean_election_costs_what_the_old_leader_must_cut_away() -> None:
-    """It is counted where the records are lost, and licensed by who asked for it."""
+def test_records_truncated_after_an_unclean_election_are_counted_as_lost() -> None:
 
     async def scenario(s: Simulation) -> None:
         s.broker(3).crash("kill")

@@ -60,10 +60,9 @@ def outcome(scenario: Any, memory: int | None) -> Any:
 
 @SMALL_AND_LARGE
 @pytest.mark.parametrize("size", [None, 0, 3000])
-def test_last_replica_in_sync_gets_its_records_back(
+def test_damaged_last_isr_member_is_repaired_from_its_followers(
     size: int | None, memory: int | None
 ) -> None:
-    """It leads before the others run, and they keep what it lacks."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:
         *others, last = await stopped(s, [2, 3, 4])
@@ -162,8 +161,9 @@ def test_hole_without_a_copy_is_reported_once_by_leader_and_follower(
 
 @pytest.mark.parametrize("position", [90, 20], ids=["records", "header"])
 @pytest.mark.parametrize("batches", [(1, 0), (0, 1), (1, 2, 0)])
-def test_guessed_epochs_reject_no_good_copy(batches: tuple[int, ...], position: int) -> None:
-    """Each batch has its own epoch, and neighbouring ones are damaged before any is repaired."""
+def test_repair_accepts_good_copies_of_adjacent_damaged_batches_with_different_epochs(
+    batches: tuple[int, ...], position: int
+) -> None:
 
     async def scenario(s: Simulation) -> list[bytes | None]:
         await s.cluster.create_topic("t", replication_factor=1)
@@ -190,7 +190,7 @@ def test_guessed_epochs_reject_no_good_copy(batches: tuple[int, ...], position: 
     assert outcome(scenario, None) == VALUES[:4]
 
 
-def test_doubtful_follower_with_a_hole_follows_again() -> None:
+def test_follower_with_a_hole_and_missing_records_rejoins_the_isr() -> None:
     """It starts from the beginning, so no repair of the hole will ever release it."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:
@@ -227,7 +227,7 @@ def test_follower_reports_the_committed_records_that_it_removes(
     assert "removed the committed offsets 0 to 29 of t-0" in said.text
 
 
-def test_broker_copies_the_metadata_and_keeps_its_records() -> None:
+def test_broker_without_its_metadata_log_refetches_it_and_keeps_its_records() -> None:
     """The advice for a damaged metadata log must not empty the next leader of a partition."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:

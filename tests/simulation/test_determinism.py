@@ -1,4 +1,4 @@
-"""One seed is one run: the same hash in another process, whatever that one is like."""
+"""A seed gives the same trace hash in every process."""
 
 from __future__ import annotations
 
@@ -39,8 +39,9 @@ def elsewhere(monkeypatch: pytest.MonkeyPatch, seeds: range, seconds: float) -> 
 
 
 @pytest.mark.long
-def test_seeds_of_the_gate_have_one_hash_each(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Five trials, run twice in unlike processes: five hashes, each seen twice."""
+def test_seed_gives_the_same_trace_hash_in_a_different_process(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     once = gate_hashes()
     again = elsewhere(monkeypatch, GATE_SEEDS, GATE_S)
     assert once == again
@@ -48,8 +49,7 @@ def test_seeds_of_the_gate_have_one_hash_each(monkeypatch: pytest.MonkeyPatch) -
 
 
 @pytest.mark.long
-def test_run_where_it_is_called_is_that_of_a_worker() -> None:
-    """A debugger sees the same run, where strings are not salted."""
+def test_in_process_run_has_the_same_hash_as_a_worker_run() -> None:
     arguments = ["trial", "--seed", "3", "--seconds", str(GATE_S), "--json", "--in-process"]
     done = subprocess.run(
         [sys.executable, "-m", "minikafka", *arguments],
@@ -64,8 +64,9 @@ def test_run_where_it_is_called_is_that_of_a_worker() -> None:
 
 @pytest.mark.nightly
 @pytest.mark.timeout(1_200)
-def test_hundred_seeds_have_a_hundred_hashes(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A hundred whole trials, run twice in unlike processes: a hundred hashes."""
+def test_hundred_seeds_give_distinct_and_reproducible_hashes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     once = hashes(ALL_SEEDS, 60)
     again = elsewhere(monkeypatch, ALL_SEEDS, 60)
     assert once == again

@@ -100,8 +100,7 @@ config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
         ),
     ],
 )
-def test_known_outcome_has_its_cause_and_a_cure_that_works(text, kinds):
-    """The truth agrees with the row, and the same file with the cure has no such outcome."""
+def test_experiment_reports_the_true_cause_and_a_fix_that_works(text, kinds):
     truth = Truth(experiment_of(text))
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
     assert [each.kind for each in truth.row.causes] == kinds
@@ -164,12 +163,12 @@ def test_pause_is_explained_by_the_state_of_the_cluster(state):
         ("broker 2 had been replaced", "waited for its ISR to shrink"),
     ],
 )
-def test_truth_notices_a_wrong_cause_of_a_pause(monkeypatch, state, wrong):
+def test_cross_check_detects_a_wrong_cause_of_a_pause(monkeypatch, state, wrong):
     monkeypatch.setattr(pauses.PauseCauses, "_obstacle", lambda *_: wrong)
     assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())
 
 
-def test_truth_notices_a_count_before_the_logs_have_settled(monkeypatch):
+def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypatch):
     """This planted bug reports records above the high watermark as lost."""
 
     async def settle(self):
@@ -179,7 +178,7 @@ def test_truth_notices_a_count_before_the_logs_have_settled(monkeypatch):
     assert any("lost is" in line for line in Truth(experiment_of(CUT)).differences())
 
 
-def test_truth_notices_a_wrong_cause(monkeypatch):
+def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
     """This planted bug blames an unclean election for every change of the leader."""
     election = causes.LeaderChange
     monkeypatch.setattr(
@@ -190,8 +189,9 @@ def test_truth_notices_a_wrong_cause(monkeypatch):
 
 
 @pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "pause")])
-def test_truth_notices_a_wrong_cause_of_a_group(monkeypatch, text, wrong):
-    """This planted bug names one cause for all that a group skips or repeats."""
+def test_cross_check_detects_a_wrong_cause_of_skipped_or_repeated_records(
+    monkeypatch, text, wrong
+):
     real = causes._only_cause
     monkeypatch.setattr(causes, "_only_cause", lambda *of: real(*of[:2], {wrong: ("why", "")}))
     (difference,) = Truth(experiment_of(text)).differences()
@@ -205,7 +205,7 @@ def test_truth_notices_a_wrong_cause_of_a_group(monkeypatch, text, wrong):
         *(pytest.param(block, marks=pytest.mark.nightly) for block in range(1, 21)),
     ],
 )
-def test_random_files_agree_with_the_truth(block):
+def test_random_experiments_report_what_the_simulator_observed(block):
     """The gate runs 6 files, and the nightly tests 500 others."""
 
     @seed(block)

@@ -38,7 +38,7 @@ OF_GROUP = ord("g") % 3
 
 
 class Ledger:
-    """What the members of a group were told, against which they are held."""
+    """Records what the group's members have read, committed and been assigned."""
 
     def __init__(self) -> None:
         self.read: list[tuple[int, int]] = []
@@ -72,7 +72,7 @@ class Watch(ConsumerRebalanceListener):  # type: ignore[misc]
 
 
 async def member(bootstrap: str, ledger: Ledger, number: int) -> None:
-    """Read and commit, for ever; begin anew after any error."""
+    """Consume and commit in a loop, with a new consumer after any error."""
     while True:
         watch = Watch(ledger, number)
         consumer = AIOKafkaConsumer(
@@ -97,7 +97,7 @@ async def member(bootstrap: str, ledger: Ledger, number: int) -> None:
 
 
 async def step(consumer: Any, ledger: Ledger) -> None:
-    """Read a little, and commit it; what was acknowledged may never be seen to be less."""
+    """Consume and commit a few records, and check that no committed offset goes backwards."""
     found = await consumer.getmany(timeout_ms=500, max_records=3)
     for partition, records in found.items():
         ledger.read += [(partition.partition, record.offset) for record in records]
@@ -171,8 +171,9 @@ async def group_goes_on(s: sim.Simulation) -> Ledger:
 
 @pytest.mark.slow
 @sim.test(seeds=2, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
-async def test_group_outlives_coordinators_and_members(s: sim.Simulation) -> None:
-    """Every record is read at least once, no partition has two owners, no offset goes back."""
+async def test_group_consumes_every_record_despite_coordinator_and_member_crashes(
+    s: sim.Simulation,
+) -> None:
     await group_goes_on(s)
 
 
@@ -220,12 +221,12 @@ def strike(s: sim.Simulation) -> int:
 
 
 def start_member(s: sim.Simulation, ledger: Ledger, number: int) -> None:
-    """Let a member live on a machine of its own."""
+    """Start a member on its own host."""
     s.host(f"member-{number}").start(lambda: member(s.bootstrap, ledger, number))
 
 
 def all_owned(ledger: Ledger, members: int) -> bool:
-    """Say whether so many members own all partitions, each once."""
+    """Return True if this many members own all partitions, with one owner for each."""
     owned = [each for partitions in ledger.owned.values() for each in partitions]
     holders = sum(bool(partitions) for partitions in ledger.owned.values())
     return sorted(owned) == list(range(PARTITIONS)) and holders == members
@@ -233,8 +234,9 @@ def all_owned(ledger: Ledger, members: int) -> bool:
 
 @pytest.mark.slow
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
-async def test_coordinator_dies_in_the_middle_of_a_rebalance(s: sim.Simulation) -> None:
-    """Members that were joining join the next coordinator, and share all partitions."""
+async def test_rebalance_completes_after_the_coordinator_crashes_during_it(
+    s: sim.Simulation,
+) -> None:
     ledger = Ledger()
     start_member(s, ledger, 0)
     await s.until(lambda: all_owned(ledger, 1), timeout=60)
@@ -255,8 +257,9 @@ async def test_coordinator_dies_in_the_middle_of_a_rebalance(s: sim.Simulation) 
 
 @pytest.mark.slow
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
-async def test_coordinator_dies_in_the_middle_of_a_commit(s: sim.Simulation) -> None:
-    """Acknowledged commits survive; the records of a pending one are committed or reread."""
+async def test_committed_offsets_survive_a_coordinator_crash_during_a_commit(
+    s: sim.Simulation,
+) -> None:
     ledger = Ledger()
     start_member(s, ledger, 0)
     await s.until(lambda: all_owned(ledger, 1), timeout=60)
@@ -272,9 +275,10 @@ async def test_coordinator_dies_in_the_middle_of_a_commit(s: sim.Simulation) -> 
 
 
 @pytest.mark.slow
-def test_run_with_a_group_is_the_same_twice(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Member ids, assignments and commits come of the seed alone, in any process (D1)."""
-    simulation = test_group_outlives_coordinators_and_members.simulation  # type: ignore[attr-defined]
+def test_consumer_group_simulation_is_deterministic(monkeypatch: pytest.MonkeyPatch) -> None:
+    simulation = (
+        test_group_consumes_every_record_despite_coordinator_and_member_crashes.simulation
+    )  # type: ignore[attr-defined]
     once = {report.seed: report.hash for report in run_seeds(simulation.job(), range(1))}
     monkeypatch.setenv("PYTHONHASHSEED", "4711")
     again = {report.seed: report.hash for report in run_seeds(simulation.job(), range(1))}

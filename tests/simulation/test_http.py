@@ -53,8 +53,7 @@ async def scenario(s: Simulation) -> list[Any]:
 
 
 @pytest.mark.slow
-def test_api_of_a_simulated_cluster_answers_and_replays() -> None:
-    """It is one more program there: same seed, same trace."""
+def test_http_api_works_deterministically_in_the_simulator() -> None:
     first, second = (run(scenario, seed=5, config=CONFIG, keep_trace=False) for _ in range(2))
     assert first.error is None, first.text()
     assert first.value == [0, True, "a"]

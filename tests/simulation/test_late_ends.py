@@ -1,4 +1,4 @@
-"""An EndTxn that comes late: by the older rules it ends the next transaction, by the newer ones nothing (KIP-890)."""
+"""A delayed EndTxn ends the next transaction, except with transaction version 2 (KIP-890)."""
 
 from __future__ import annotations
 
@@ -53,8 +53,9 @@ def visible(s: Simulation) -> list[bytes]:
 
 
 @pytest.mark.parametrize("version", [0, V2])
-def test_late_end_of_an_earlier_transaction(version: int) -> None:
-    """It commits half of the next one, as in Kafka; where each has its epoch, it is refused."""
+def test_delayed_end_txn_commits_the_next_transaction_unless_version_2_fences_it(
+    version: int,
+) -> None:
 
     async def scenario(s: Simulation) -> tuple[ErrorCode, str, list[bytes]]:
         # Who asks here knows what the rules of trials take for a broker's mistake.

@@ -12,6 +12,6 @@ def trials(seeds: range) -> list[str]:
     return [report.verdict for report in run_seeds(job, seeds)]
 
 
-def test_late_changes_break_no_rule() -> None:
+def test_delayed_metadata_and_markers_violate_no_invariant() -> None:
     """The model follows the commits of metadata, which no broker has applied yet."""
     assert trials(range(2)) == ["ok", "ok"]

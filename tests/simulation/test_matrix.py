@@ -31,8 +31,9 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
         ("acks=all,enable.idempotence=true", "response-lost", ""),
     ],
 )
-def test_setting_decides_what_is_lost(settings: str, fault: str, expected: str) -> None:
-    """The same fault has another outcome with another setting."""
+def test_matrix_outcome_of_a_fault_depends_on_the_settings(
+    settings: str, fault: str, expected: str
+) -> None:
     assert letters(settings, fault) == expected
 
 
@@ -45,8 +46,7 @@ def test_story_follows_the_record_with_the_worst_outcome() -> None:
     assert texts[-1] == f"in the end, {name} is not there"
 
 
-def test_run_can_be_seen_again() -> None:
-    """Equal seeds give equal runs."""
+def test_matrix_cell_is_reproducible_from_its_seed() -> None:
     [cell, *_] = chosen_cells(["acks=1"], ["leader-cut-off"])
     assert run_cell(cell, 3).text == run_cell(cell, 3).text
 

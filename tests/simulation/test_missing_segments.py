@@ -51,8 +51,8 @@ def outcome(scenario):
 
 @pytest.mark.parametrize("policy", ["delete", "compact"])
 @pytest.mark.parametrize("files", [[0], [3], [0, -1], [3, -2, -1]], ids=str)
-def test_follower_copies_what_its_disk_has_lost(files: list[int], policy: str) -> None:
-    """The log may still end where it did."""
+def test_follower_refetches_missing_segments(files: list[int], policy: str) -> None:
+    """The log end offset may be unchanged, so it does not reveal the loss."""
 
     async def scenario(s: Simulation) -> list[bytes]:
         broker = await stopped_without(s, files, policy)
@@ -62,7 +62,7 @@ def test_follower_copies_what_its_disk_has_lost(files: list[int], policy: str) -
     assert outcome(scenario) == VALUES
 
 
-def test_follower_copies_also_after_a_second_restart() -> None:
+def test_follower_refetches_missing_segments_after_a_second_restart() -> None:
     """Only the first start can compare the log with what it was."""
 
     async def scenario(s: Simulation) -> list[bytes]:
@@ -89,8 +89,7 @@ def test_killed_broker_notices_that_its_first_file_is_missing() -> None:
     assert outcome(scenario) == VALUES
 
 
-def test_only_replica_keeps_the_other_files() -> None:
-    """There is no leader to copy from."""
+def test_sole_replica_keeps_its_remaining_segments() -> None:
 
     async def scenario(s: Simulation) -> list[bytes]:
         broker = await stopped_without(s, [0], "delete", replicas=1)

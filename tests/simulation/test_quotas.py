@@ -130,8 +130,7 @@ class Connection:
 
 
 @sim.test(seeds=1, brokers=1, config={"max.connections": 2})
-async def test_connection_waits_until_there_is_room(s: sim.Simulation) -> None:
-    """max.connections leaves the third connection open, without a response."""
+async def test_connection_over_max_connections_waits_for_a_free_slot(s: sim.Simulation) -> None:
 
     async def work() -> list[str]:
         first, second, third = [await Connection().open(s.bootstrap) for _ in range(3)]
@@ -144,8 +143,7 @@ async def test_connection_waits_until_there_is_room(s: sim.Simulation) -> None:
 
 
 @sim.test(seeds=1, brokers=1)
-async def test_address_that_connects_too_often_is_closed(s: sim.Simulation) -> None:
-    """The quota takes effect without a restart, and other addresses can connect."""
+async def test_connections_over_the_creation_rate_quota_are_closed(s: sim.Simulation) -> None:
     await s.cluster.set_quotas(ip="", connection_creation_rate=1)
 
     async def work() -> list[str]:
@@ -179,7 +177,9 @@ async def test_creating_partitions_too_quickly_is_refused(s: sim.Simulation) -> 
 
 
 @sim.test(seeds=1, brokers=1, topics={"orders": 1})
-async def test_fetch_session_offers_refused_records_again(s: sim.Simulation) -> None:
+async def test_fetch_session_returns_throttled_records_in_a_later_response(
+    s: sim.Simulation,
+) -> None:
     """The client does not name the partition again after a response without records."""
     for _ in range(4):
         await s.cluster.client().produce("orders", 0, [bytes(4_000)])

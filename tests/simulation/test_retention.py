@@ -6,8 +6,9 @@ from minikafka import sim
 
 
 @sim.test(seeds=1, brokers=1, topics={"orders": 1})
-async def test_first_check_comes_after_half_a_minute(s: sim.Simulation) -> None:
-    """log.initial.task.delay.ms; log.retention.check.interval.ms begins with the first check."""
+async def test_first_retention_check_runs_after_the_initial_task_delay(
+    s: sim.Simulation,
+) -> None:
     await s.cluster.create_topic("brief", config={"retention.ms": 1000})
     client = s.cluster.client()
     await client.produce("brief", 0, [b"old"])

@@ -56,8 +56,7 @@ async def scenario(s: Simulation) -> list[Any]:
     return found
 
 
-def test_registry_survives_a_crash_and_a_pause_of_its_own() -> None:
-    """Equal seeds give equal runs."""
+def test_registry_keeps_schema_ids_across_its_restart_and_a_leader_crash() -> None:
     first, second = (run(scenario, seed=3, config=CONFIG, keep_trace=False) for _ in range(2))
     assert first.error is None, first.text()
     assert first.value == [1, 2, 1, True]

@@ -1,4 +1,4 @@
-"""A share group in virtual time: leaders die, coordinators die, members die; what is done is done."""
+"""Share groups in virtual time, while leaders, coordinators and members crash."""
 
 from __future__ import annotations
 
@@ -74,8 +74,9 @@ async def kill_member(s: sim.Simulation, draws: Random) -> None:
 
 @pytest.mark.slow
 @sim.test(seeds=2, brokers=3, topics={"orders": 1}, config=CONFIG)
-async def test_nothing_acknowledged_comes_again(s: sim.Simulation) -> None:
-    """All is delivered and acknowledged in the end; and nothing after that, whoever has died."""
+async def test_acknowledged_records_are_not_redelivered_after_crashes(
+    s: sim.Simulation,
+) -> None:
     ledger = ShareLedger()
     for number in range(2):
         draws = Random(s.rng.random())

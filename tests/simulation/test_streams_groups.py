@@ -51,8 +51,7 @@ async def kill_member(s: sim.Simulation, draws: Random) -> None:
 
 @pytest.mark.slow
 @sim.test(seeds=2, brokers=3, topics={"lines": PARTITIONS}, config=CONFIG)
-async def test_each_task_runs_in_one_process(s: sim.Simulation) -> None:
-    """At any time in one at most; after the last fault in exactly one."""
+async def test_streams_task_never_has_two_owners_despite_crashes(s: sim.Simulation) -> None:
     ledger = TaskLedger()
     for number in range(MEMBERS):
         draws = Random(s.rng.random())

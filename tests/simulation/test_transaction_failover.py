@@ -1,4 +1,4 @@
-"""A transaction that is to be committed is, whoever dies at whichever point between its decision and its end."""
+"""A transaction commits even if a broker crashes between PrepareCommit and CompleteCommit."""
 
 from __future__ import annotations
 
@@ -112,8 +112,9 @@ async def shop(s: Simulation, version: int) -> None:
 @pytest.mark.parametrize("who", ["coordinator", "leader"])
 @pytest.mark.parametrize("point", POINTS)
 @pytest.mark.long
-def test_committed_all_the_same(point: Point, who: str, version: int) -> None:
-    """In all its partitions, once; and the next one begins when it has ended."""
+def test_transaction_commits_despite_a_broker_crash_at_each_step_of_the_commit(
+    point: Point, who: str, version: int
+) -> None:
 
     async def scenario(s: Simulation) -> list[list[bytes]]:
         topic = TRANSACTIONS_TOPIC if who == "coordinator" else "t"

@@ -24,7 +24,7 @@ CONFIG = {
 
 
 class Ledger:
-    """What became of each transaction, as its producer knows it; None where it does not."""
+    """Records whether each transaction committed, or None if the producer does not know."""
 
     def __init__(self) -> None:
         self.ends: dict[int, bool | None] = {}
@@ -49,7 +49,7 @@ async def started(s: sim.Simulation) -> AIOKafkaProducer:
 
 
 async def trade(s: sim.Simulation, ledger: Ledger, draws: Random) -> None:
-    """Write transactions, each into all partitions; some are aborted, some end nobody knows how."""
+    """Write transactions to all partitions. Some abort, and some have an unknown outcome."""
     producer = await started(s)
     for number in range(TRANSACTIONS):
         commits = number + 1 == TRANSACTIONS or draws.random() < 0.7
@@ -118,8 +118,9 @@ async def close_the_books(s: sim.Simulation) -> None:
 
 @pytest.mark.slow
 @sim.test(seeds=2, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
-async def test_each_transaction_is_seen_whole_or_not_at_all(s: sim.Simulation) -> None:
-    """Once and in order, in all partitions or in none; and as its producer was told."""
+async def test_transactions_are_atomic_despite_coordinator_and_leader_crashes(
+    s: sim.Simulation,
+) -> None:
     ledger = Ledger()
     chaos = s.chaos(strike, every=(1, 4), until=40)
     await s.host("shop").spawn(trade(s, ledger, Random(s.rng.random())))

@@ -13,20 +13,18 @@ TOPICS = {"orders": 1, "invoices": 1, "progress": 1}
 
 @pytest.mark.slow
 @sim.test(seeds=3, brokers=3, topics=TOPICS)
-async def test_every_order_has_an_invoice(s: sim.Simulation) -> None:
-    """However often the worker dies, no order goes without an invoice."""
+async def test_every_order_gets_an_invoice_despite_worker_crashes(s: sim.Simulation) -> None:
     await every_order_has_an_invoice(s, remember_first=False)
 
 
 @sim.test(seeds=20, brokers=3, topics=TOPICS)
 async def worker_that_remembers_first(s: sim.Simulation) -> None:
-    """The same, with the bug."""
+    """Run the same scenario with a worker that saves its progress before it writes the invoice."""
     await every_order_has_an_invoice(s, remember_first=True)
 
 
 @pytest.mark.slow
-def test_worker_that_remembers_first_is_found_and_replayed() -> None:
-    """Noting an order as done before it is loses it: some seed shows it, twice the same."""
+def test_simulator_finds_and_replays_the_bug_of_saving_progress_too_early() -> None:
     with pytest.raises(SimTestFailed) as caught:
         worker_that_remembers_first()
     message = str(caught.value)
