@@ -39,7 +39,9 @@ def events_of(monkeypatch, *, send_s=0.0, block_s=0.0):
 @pytest.mark.parametrize(
     ("options", "is_late"), [({}, False), ({"block_s": 1.0}, False), ({"send_s": 0.0004}, True)]
 )
-def test_only_a_slow_generator_is_late(monkeypatch, options, is_late):
+def test_records_count_as_late_only_if_the_load_generator_is_too_slow(
+    monkeypatch, options, is_late
+):
     """A client that blocks once waits for the cluster; one that is slow for each record does not."""
     events = events_of(monkeypatch, **options)
     assert sum(each.count for each in events if isinstance(each, AckedRun)) == 10_000

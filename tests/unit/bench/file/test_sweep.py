@@ -118,25 +118,21 @@ def test_mistake_names_its_line_and_the_fix(right, wrong, line, words):
     assert words in message
 
 
-def test_mistake_in_a_change_names_the_option():
-    """The file has no line for it."""
+def test_error_in_an_override_names_the_set_option():
     assert refusal(changes={"cluster.broker": 1}).startswith("--set cluster.broker: ")
     assert refusal(changes={"producers.rate": "x"}).startswith("--set producers.rate: ")
 
 
 def test_mistake_in_a_choice_names_the_line_of_the_choice():
-    """The error names the line of the choice, not that of the value that it replaces."""
     text = f'{FILE}mode = ["a"]\n[choices.mode]\nb.seconds = 1\na.secnds = 9\n'
     assert refusal(text).startswith("a.toml, line 39: there is no key 'secnds'")
 
 
 def test_broken_toml_names_its_line():
-    """The message is that of tomllib."""
     assert "line 4" in refusal(FILE.replace("brokers = 3", "brokers 3"))
 
 
-def test_librdkafka_checks_its_own_settings():
-    """It does not run in virtual time."""
+def test_confluent_kafka_settings_are_validated_and_virtual_time_is_refused():
     pytest.importorskip("confluent_kafka")
     confluent = {"producers.client": "confluent-kafka"}
     assert rows(changes=confluent)
@@ -157,8 +153,7 @@ def test_running_cluster_needs_a_command_for_each_fault_and_its_repair():
     assert "mode has no effect" in refusal(changes=changes | {"faults.mode": "power"})
 
 
-def test_clients_stands_for_all_clients_of_the_file():
-    """The word is that of `network.set_link`."""
+def test_clients_keyword_expands_to_all_producers_and_consumers():
     text = FILE.replace('"isolate"\nbroker', '"partition"\nb = ["clients", 3]\na')
     assert rows(text)[0].experiment.faults[0].arguments["b"] == [
         3,
@@ -187,13 +182,11 @@ def test_sweep_makes_every_combination_and_set_fixes_one_key():
 
 
 def test_too_many_rows_are_refused():
-    """Before any row is built."""
     assert "use at most 1,000" in refusal(changes={"sweep.seed": list(range(501))})
 
 
 @pytest.mark.parametrize("name", built_in_files())
-def test_built_in_files_have_no_mistake(name):
-    """With the defaults of their sweeps."""
+def test_built_in_experiments_are_valid(name):
     pytest.importorskip("confluent_kafka")
     assert rows(built_in_files()[name].read_text("utf-8"))
 
@@ -205,8 +198,7 @@ def test_file_can_give_every_argument_of_a_fault(name):
     assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}}.get(name, set())
 
 
-def test_after_is_the_argument_of_drop_idle():
-    """The entry has its time in `at`."""
+def test_after_key_is_passed_to_the_drop_idle_fault():
     text = FILE.replace('"isolate"', '"drop_idle"').replace(
         'broker = "leader of orders-0"', "after = 9"
     )

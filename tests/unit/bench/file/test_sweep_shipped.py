@@ -13,8 +13,7 @@ FILES = sorted(ROOT.glob("examples/experiments/*.toml"))
 
 
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
-def test_file_asks_a_question_and_has_no_mistake(file: Path) -> None:
-    """Each row of its sweep passes the checks before a run."""
+def test_example_experiment_is_valid_and_its_title_is_a_question(file: Path) -> None:
     pytest.importorskip("confluent_kafka")
     rows = read_sweep(file.read_text("utf-8"), file, {})
     assert len(rows) > 1

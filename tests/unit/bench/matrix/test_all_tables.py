@@ -8,8 +8,7 @@ from minikafka.bench.matrix.all_tables import TABLES, all_cells, cell_of, chosen
 from minikafka.bench.matrix.table import LETTERS
 
 
-def test_every_cell_has_expected_letters() -> None:
-    """Each row names the letters of each column of its table."""
+def test_every_matrix_cell_declares_its_expected_outcomes() -> None:
     for table in TABLES:
         for row in table.rows:
             groups = row.expected.split()
@@ -18,20 +17,17 @@ def test_every_cell_has_expected_letters() -> None:
 
 
 def test_every_loss_has_a_reason() -> None:
-    """The page explains each loss that must or may appear."""
     for cell in all_cells():
         if "L" in cell.expected.upper():
             assert cell.table.reason(cell.row, cell.column.name), cell.key
 
 
-def test_keys_find_their_cells_again() -> None:
-    """Workers get the names of a row and a column."""
+def test_cell_is_found_by_its_key() -> None:
     for cell in all_cells():
         assert cell_of(cell.key) is cell
 
 
-def test_settings_choose_rows() -> None:
-    """A row is chosen if it has all the settings."""
+def test_settings_filter_selects_the_matching_rows() -> None:
     cells = chosen_cells(["acks=all, min.insync.replicas=2"], ["leader-killed"])
     assert cells
     assert all("acks=all, min.insync.replicas=2" in cell.row.title for cell in cells)
@@ -63,6 +59,5 @@ def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: st
     ],
 )
 def test_unknown_names_are_refused(rows: list[str], faults: list[str], message: str) -> None:
-    """The message names what there is."""
     with pytest.raises(ValueError, match=message):
         chosen_cells(rows, faults)

@@ -46,8 +46,7 @@ def test_grid_has_a_line_for_each_row() -> None:
     assert rows == [["acks=0, min.insync.replicas=1", "L₀", "L₀"]]
 
 
-def test_reasons_name_the_settings_that_matter() -> None:
-    """Rows with the same reason are one line."""
+def test_page_groups_losses_with_the_same_reason_by_their_common_settings() -> None:
     text = page(results())
     assert "| `batch-refused` | `acks=0` | Without a response" in text
     assert "| `leader-killed`, `leader-power-loss`, `leader-restarted` | `acks=0` | " in text

@@ -40,32 +40,28 @@ def result(settings: str, fault: str, runs: Iterable[str]) -> CellResult:
         ("acks=all", ["", "!"], "1 run failed, first seed 1: TimeoutError: too late"),
     ],
 )
-def test_verdict_compares_with_the_expected_letters(
+def test_missing_or_forbidden_outcomes_and_failed_runs_are_reported(
     settings: str, runs: list[str], problem: str | None
 ) -> None:
-    """A missing letter, a wrong one and a failed run are problems."""
     found = result(settings, "leader-killed", runs).problems()
     assert [text.partition("; leader-killed: ")[2] for text in found] == (
         [] if problem is None else [problem]
     )
 
 
-def test_cell_shows_first_seed_of_each_letter() -> None:
-    """Worst outcome first; a dash if there is none."""
+def test_cell_shows_the_first_seed_of_each_outcome() -> None:
     assert letters_with_seeds(result("acks=1", "leader-killed", ["", "R", "LR"])) == "L₂ R₁"
     assert letters_with_seeds(result("acks=all", "leader-killed", ["", ""])) == "–"
 
 
-def test_sentence_counts_the_runs() -> None:
-    """A person reads it without the legend."""
+def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
     assert sentence(result("acks=1", "leader-killed", ["L", "LR"])) == (
         "acks=1, min.insync.replicas=1. The leader's process is killed: records are lost "
         "(in 2 of 2 runs) and records are reordered (in 1 of 2 runs)."
     )
 
 
-def test_text_of_a_run_has_its_story_and_the_reason() -> None:
-    """Its first line names the cell."""
+def test_run_report_lists_the_events_the_result_and_the_reason() -> None:
     [cell, *_] = chosen_cells(["acks=1"], ["leader-killed"])
     outcome = {"story": [(0.5, "it is killed"), (1.25, "it is gone")], "counts": {"L": 2}}
     assert run_text(cell, outcome) == [

@@ -19,10 +19,9 @@ from minikafka.bench.matrix.table import CellOutcome
         ([1, 2, 3, 4, 6], {}),
     ],
 )
-def test_outcome_compares_the_promised_records_with_the_log(
+def test_outcome_counts_lost_duplicated_and_reordered_records(
     stored: list[int], expected: dict[str, tuple[str, int]]
 ) -> None:
-    """Each letter has an example and counts a record once. Only a promised record can be lost."""
     outcome = CellOutcome()
     outcome.count_orders([1, 2, 3, 4], stored, "LDR")
     assert {
@@ -30,7 +29,7 @@ def test_outcome_compares_the_promised_records_with_the_log(
     } == expected
 
 
-def test_only_the_given_letters_count() -> None:
+def test_only_the_requested_kinds_of_anomaly_are_counted() -> None:
     """The order of a consumer's results does not matter."""
     outcome = CellOutcome()
     outcome.count_orders([1, 2, 3], [2, 1], "LD")

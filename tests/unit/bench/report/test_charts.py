@@ -99,8 +99,7 @@ def test_bars_agree_with_the_axis() -> None:
     assert lengths == pytest.approx([1200, 300.5, 0], abs=2)
 
 
-def test_text_of_users_stays_text() -> None:
-    """Markup and characters that XML forbids add no element and break no document."""
+def test_markup_in_user_text_is_escaped() -> None:
 
     def tags(text: str) -> list[str]:
         rows = paused_row(2, lost=1, text=text), paused_row(1, rate=9, text=text)

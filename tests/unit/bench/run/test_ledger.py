@@ -48,8 +48,7 @@ def stored_at(numbers, offset=0):
 
 
 @given(acked=RUNS, stored=RUNS)
-def test_counts_agree_with_single_records(acked, stored):
-    """Lost, duplicated and reordered records."""
+def test_range_based_counts_match_a_record_by_record_count(acked, stored):
     ranges, log, numbers = NumberRanges(), StoredRecords(), numbers_of(stored)
     for first, count in acked:
         ranges.add(first, count)
@@ -82,7 +81,7 @@ def test_records_that_retention_deleted_unread_are_unknown():
     assert writes == {"kept": [0, 1, 5, 7], "lost": [6], "unknown": [2, 3, 4]}
 
 
-def test_no_record_is_lost_in_a_log_that_has_not_settled():
+def test_record_missing_from_a_lagging_log_is_unknown_instead_of_lost():
     """It may lie above the high watermark."""
     account = ledger()
     account.acked(0, AckedRun(0, 0, 3, 1.0, 0))
@@ -140,8 +139,7 @@ def test_each_planned_record_has_one_state_for_the_producer_and_one_for_the_grou
 
 
 @pytest.mark.slow
-def test_memory_of_an_hour_is_bounded():
-    """Longer steps keep the total."""
+def test_ledger_memory_stays_bounded_in_an_hour_long_run():
     account = ledger(rate=10.0)
     for number in range(36_000):
         account.acked(0, AckedRun(0, number, 1, number / 10 + 0.01, number))
