@@ -31,7 +31,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Put the test that counts behind those that it counts."""
-    items.sort(key=lambda item: item.name == "test_every_listed_divergence_still_shows")
+    items.sort(key=lambda item: item.name == "test_every_listed_divergence_still_occurs")
 
 
 @pytest.fixture(scope="session")

@@ -54,7 +54,9 @@ def rows(text: str, topic: str, *columns: int) -> list[list[str]]:
 
 
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_groups_agree(servers: str, shell: Shell, cli: Cli, protocol: str) -> None:
+def test_groups_command_agrees_with_kafka_consumer_groups(
+    servers: str, shell: Shell, cli: Cli, protocol: str
+) -> None:
     from confluent_kafka import Consumer
 
     topic = shell.topic(f"orders-{protocol}", "1:2", "2:1", records=20)

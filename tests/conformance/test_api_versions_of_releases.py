@@ -54,7 +54,9 @@ def _listed(bootstrap_servers: str, version: int) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("name", RELEASES)
-def test_release_lists_what_the_real_broker_lists(name: str) -> None:
+def test_emulated_release_advertises_the_same_apis_and_features_as_the_real_broker(
+    name: str,
+) -> None:
     """Fetches the jars of the release on first use."""
     lacking = missing_tools()
     if lacking is not None:

@@ -195,14 +195,13 @@ def clients(tmp_path_factory: pytest.TempPathFactory) -> Iterator[WritingClients
 
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("client", CLIENTS)
-def test_client_connects(
+def test_client_produces_with_each_security_protocol_and_mechanism(
     client: str,
     way: str,
     minikafka: Side,
     clients: WritingClients,
     record_property: Callable[[str, object], None],
 ) -> None:
-    """It writes a record."""
     listener, mechanism = WAYS[way]
     record_property("connects", [way, client])
     settings = minikafka.settings(
@@ -218,7 +217,7 @@ def test_client_connects(
 
 @pytest.mark.parametrize("mistake", MISTAKES)
 @pytest.mark.parametrize("client", CLIENTS)
-def test_error_is_that_of_kafka(
+def test_client_reports_the_same_security_error_as_with_apache_kafka(
     client: str,
     mistake: str,
     minikafka: Side,
@@ -226,7 +225,6 @@ def test_error_is_that_of_kafka(
     clients: WritingClients,
     record_property: Callable[[str, object], None],
 ) -> None:
-    """Its type and its message."""
     expected, found = (
         clients.error(client, side.settings(client, *MISTAKES[mistake]))
         for side in (kafka, minikafka)
@@ -244,7 +242,7 @@ def tools() -> Iterator[Tools]:
 
 
 @pytest.mark.parametrize("way", [way for way in WAYS if "OAUTHBEARER" not in way])
-def test_both_command_lines_take_the_same_file(
+def test_kafka_topics_and_minikafka_topics_accept_the_same_command_config(
     way: str,
     minikafka: Side,
     kafka: Side,
@@ -252,7 +250,6 @@ def test_both_command_lines_take_the_same_file(
     tmp_path: Path,
     capfd: pytest.CaptureFixture[str],
 ) -> None:
-    """`--command-config` of `kafka-topics.sh` and of `minikafka topics`, with both brokers."""
     listener, mechanism = WAYS[way]
     protocol, user = LISTENERS.get(listener, "PLAINTEXT"), ("app", "secret")
     for side in (kafka, minikafka):

@@ -24,7 +24,6 @@ KAFKA = {"asked": {"topics": {"~a": {"error_code": "0 NONE", "offset": 5}}}}
 
 
 def test_equal_answers_do_not_differ() -> None:
-    """Two equal answers give no difference."""
     assert differences("api/case/v1", KAFKA, KAFKA) == []
 
 
@@ -62,10 +61,9 @@ def test_null_and_empty_differ() -> None:
         ("api/*", "asked:", False),
     ],
 )
-def test_an_entry_explains_what_it_names_and_no_more(
+def test_divergence_entry_explains_only_differences_that_match_its_patterns(
     case: str, path: str, explained: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An entry of the table covers a difference when both its patterns fit."""
     entry = Divergence(case, path, "planted", "planted")
     monkeypatch.setattr(compare, "DIVERGENCES", (entry,))
     difference = Difference("api/case/v1", "asked:.topics[~a].offset", 5, 6)
@@ -82,30 +80,26 @@ def test_tally_counts_a_case_once() -> None:
 
 
 @pytest.mark.parametrize("codec", range(5))
-def test_batches_are_what_the_broker_takes_for_good(codec: int) -> None:
-    """The batches that the comparison produces have valid framing and a valid CRC."""
+def test_generated_batches_have_valid_framing_and_crc(codec: int) -> None:
     data = batch((b"k", b"v"), b"w" * 300, codec=codec, headers=[(b"h", None)])
     (found,) = split_batches(memoryview(bytearray(data)))
     check_crc(found)
     assert (found.record_count, found.last_offset, found.size) == (2, 1, len(data))
 
 
-def test_spoilt_batch_is_described_as_bad() -> None:
-    """A turned byte shows as a CRC that does not fit."""
+def test_corrupted_batch_is_described_as_having_a_bad_crc() -> None:
     good, bad = describe(batch(b"x"))[0], describe(spoilt_crc(batch(b"x")))[0]
     assert "crc=good" in good
     assert "crc=bad" in bad
 
 
-def test_requests_refuse_a_name_that_no_version_has() -> None:
-    """A typing mistake in a case is an error, a field of another version is dropped."""
+def test_request_builder_rejects_a_field_that_no_version_has() -> None:
     with pytest.raises(ValueError, match="no field 'topicz'"):
         build(3, 1, topicz=[])
     assert not hasattr(build(3, 1, topics=[], allow_auto_topic_creation=False), "topic_id")
 
 
 def test_addresses_and_texts_are_masked_but_their_absence_shows() -> None:
-    """A message is any message, but none at all is something else."""
     found: Any = load_response_schema(10, 1)
     given = {"throttle_time": timedelta(0), "error_code": ErrorCode.none, "node_id": 3}
     full = found(**given, error_message="why", host="here", port=9092)

@@ -35,8 +35,7 @@ def test_case_answers_as_apache_kafka_does(
     assert not unexplained, "\n".join(map(str, unexplained))
 
 
-def test_every_listed_divergence_still_shows(tally: Tally) -> None:
-    """No entry of the table outlives the difference that it explains."""
+def test_every_listed_divergence_still_occurs(tally: Tally) -> None:
     if tally.compared < len(CASES):
         pytest.skip("only part of the cases was compared")
     assert tally.unused() == []

@@ -15,7 +15,9 @@ pytestmark = [
 ]
 
 
-def test_answers_are_those_of_kafka(tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_apache_kafka_gives_the_expected_delegation_token_responses(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> None:
     """The tests of minikafka compare with the same values."""
     files = TlsFiles(tmp_path_factory.mktemp("certificates"))
     keystore = files.issue("broker", "localhost", "127.0.0.1")

@@ -1,4 +1,4 @@
-"""Drawn sequences of requests to Apache Kafka and to minikafka."""
+"""Random request sequences, sent to both Apache Kafka and minikafka."""
 
 from __future__ import annotations
 
@@ -18,10 +18,9 @@ pytestmark = [
 
 
 @pytest.mark.parametrize("brokers", [1, 3])
-def test_drawn_sequences_are_answered_as_apache_kafka_does(
+def test_random_request_sequences_get_the_same_responses_as_from_apache_kafka(
     brokers: int, pytestconfig: pytest.Config, drawn_tables: list[str]
 ) -> None:
-    """Each response equals that of Apache Kafka, or the table of divergences says why not."""
     first, number = pytestconfig.getoption("seed"), pytestconfig.getoption("sequences")
     reports: list[str] = []
     with running_pairs(brokers, count=4) as pairs:

@@ -32,8 +32,7 @@ def _text(field: object) -> str:
     return "" if field is None else str(int(field) if isinstance(field, int) else field)
 
 
-def test_each_answer_is_that_of_kafkas_authorizer() -> None:
-    """50,000 questions: each operation, type of resource and pattern, host and user."""
+def test_authorizer_agrees_with_kafkas_on_random_acls() -> None:
     chance = random.Random(SEED)
     worlds = [draw_world(chance, QUESTIONS) for _ in range(WORLDS)]
     given = "\n".join(line for world in worlds for line in _lines(world))

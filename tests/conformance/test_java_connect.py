@@ -62,10 +62,9 @@ def _complaints(bootstrap_servers: str, folder: Path, *, distributed: bool) -> s
 
 
 @pytest.mark.parametrize("distributed", [False, True], ids=["standalone", "distributed"])
-def test_connect_copies_lines_and_complains_as_with_kafka(
+def test_connect_copies_a_file_and_logs_the_same_warnings_as_with_kafka(
     distributed: bool, tmp_path: Path
 ) -> None:
-    """The same warnings on both sides, and no error."""
     with Cluster(1) as kafka:
         ours = _complaints(
             kafka.bootstrap_servers, tmp_path / "minikafka", distributed=distributed

@@ -86,10 +86,9 @@ def _offsets(members: list[JavaMember]) -> list[int]:
     return sorted(offset for member in members for offset, _ in member.got)
 
 
-def test_two_members_share_a_partition_and_say_what_becomes_of_records(
+def test_only_released_records_are_redelivered_up_to_the_delivery_limit(
     running: tuple[Cluster, list[JavaMember]],
 ) -> None:
-    """Accepted and rejected records come once, a released one as often as may be."""
     kafka, members = running
     produce(kafka, *[f"{each}" for each in range(10)], "release", "reject", "last")
     want = sorted([*range(13), *[10] * (LIMIT - 1)])
@@ -101,10 +100,9 @@ def test_two_members_share_a_partition_and_say_what_becomes_of_records(
     assert sorted(deliveries) == list(range(1, LIMIT + 1))
 
 
-def test_a_lock_that_ends_gives_the_record_to_the_other(
+def test_expired_acquisition_lock_redelivers_the_record_to_another_member(
     running: tuple[Cluster, list[JavaMember]],
 ) -> None:
-    """An unacknowledged record goes to the other member and then hits the delivery limit."""
     kafka, members = running
     produce(kafka, "hold")
     until(lambda: len(_offsets(members)) == LIMIT, "it does not come to the other")
@@ -113,10 +111,9 @@ def test_a_lock_that_ends_gives_the_record_to_the_other(
 
 
 @pytest.mark.parametrize("running", [FAILOVER], indirect=True)
-def test_nothing_acknowledged_comes_again_when_the_leader_dies(
+def test_acknowledged_records_are_not_redelivered_after_a_leader_crash(
     running: tuple[Cluster, list[JavaMember]],
 ) -> None:
-    """The next leader goes on where the former was, and so do the members."""
     kafka, members = running
     produce(kafka, *[f"{each}" for each in range(6)])
     until(lambda: _offsets(members) == list(range(6)), "a record is missing")

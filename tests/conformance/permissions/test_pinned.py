@@ -29,11 +29,13 @@ def server() -> Iterator[Server]:
 
 
 @pytest.mark.parametrize("run", RUNS, ids=str)
-def test_user_gets_the_codes_of_apache_kafka(run: Run, server: Server) -> None:
+def test_authorization_error_codes_match_those_recorded_from_apache_kafka(
+    run: Run, server: Server
+) -> None:
     """`test_permissions.py` compares the whole responses."""
     assert codes_in(run.answers(server)) == PINNED[str(run)]
 
 
-def test_every_run_is_pinned() -> None:
+def test_every_permission_case_has_recorded_error_codes() -> None:
     """`pinned.py` writes the file."""
     assert list(PINNED) == [str(run) for run in all_runs()]
