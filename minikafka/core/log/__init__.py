@@ -118,6 +118,7 @@ Where to find the code
     epoch_cache.py                       the offset at which each leader epoch starts
     producer_state.py, txn_index.py      idempotent producers; open and aborted transactions
     retention.py, compaction.py          removing old records
+    repairing.py                         the holes of an open log, and filling them
     checking/, damage/                   finding damage, and turning it into holes
     files/                               the formats of Kafka's other files
 """

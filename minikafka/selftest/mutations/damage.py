@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from minikafka.broker.replicas import log_repair, replica_manager
-from minikafka.core.log import partition_log, segments
+from minikafka.core.log import repairing, segments
 from minikafka.core.log.checking import mended_start
 from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
@@ -17,9 +17,7 @@ def _cuts_damaged_logs() -> list[Patch]:
 
 
 def _overlooks_holes() -> list[Patch]:
-    return [
-        (each, "read_holes", lambda storage, name: ()) for each in (partition_log, segments)
-    ]
+    return [(each, "read_holes", lambda storage, name: ()) for each in (repairing, segments)]
 
 
 @wrapping(StoredLogs, "_load")

@@ -1,0 +1,225 @@
+"""Repairs an open log: turns damage into holes, and fills them from other replicas.
+
+`damage/` rewrites the files. This module keeps the state in memory consistent with them: the
+segments, the leader epochs and the producers.
+
+Rules of this file
+    damage-keeps-offsets: Damage changes neither the log end offset nor the leader epochs.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Iterable
+from functools import partial
+from itertools import chain, islice, takewhile
+from typing import TypeVar
+
+from minikafka.core.base.config import LogConfig
+from minikafka.core.base.ids import (
+    LeaderEpoch,
+    Offset,
+)
+from minikafka.core.log.damage.holes import (
+    Hole,
+    clip_holes,
+    close_holes,
+    is_placeholder,
+    placeholders,
+    read_holes,
+)
+from minikafka.core.log.epoch_cache import EpochCache
+from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.opening import OpenedLog, batches_from, open_log
+from minikafka.core.log.reading import ReadableLog
+from minikafka.core.log.segment import Segment, segment_name
+from minikafka.core.log.storage import Storage
+from minikafka.core.records.batch import Batch
+
+logger = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+
+class RepairableLog(ReadableLog):
+    """The part of `PartitionLog` that handles damaged files; that class sets the attributes."""
+
+    __slots__ = (
+        "_point_due",
+        "_unsure_below",
+        "awaits_copy",
+        "compacted_to",
+        "config",
+        "name",
+        "storage",
+        "unverified_below",
+    )
+
+    config: LogConfig
+    name: str
+    storage: Storage
+    compacted_to: Offset  # exclusive end of the last compaction since the broker started
+    unverified_below: Offset  # the files below it were not read since the broker started
+    awaits_copy: bool  # the log has a hole, and another replica may have the records
+    _unsure_below: Offset  # the producer state lacks the batches of holes up to this offset
+
+    def mend(self, segment: Segment) -> None:
+        """Read a segment's whole file again: damage becomes a hole, and the indexes are rebuilt.
+
+        No effect if the segment has left the log.
+        """
+        if segment in self._segments.items:
+            self._mend(segment, segment.next_offset)
+
+    def fill(self, hole: Hole, batches: Iterable[Batch], first: Offset, after: Offset) -> None:
+        """Replace the start of a hole by the batches of another replica.
+
+        Args:
+            first: the base offset of the first batch. It lies before the hole only if the log
+                starts inside that batch.
+            after: up to this offset, the other replica has no more than these batches.
+
+        Raises:
+            DamagedRecords: the log has new damage next to the hole. It has not changed then.
+        """
+        batches = iter(batches)
+        for head in islice(batches, 1):
+            batches = chain([head], batches)
+            self._lower_guessed_epochs(hole.start, head.leader_epoch)
+        before = placeholders(hole.start, first, self.epochs)
+        rest = placeholders(after, hole.end, self.epochs)
+        self._splice(hole, chain(before, batches, rest), first)
+        if first < hole.start:  # the first segment has another name now
+            self._segments.save_indexes(0, self.producers)
+        close_holes(self.storage, self.name, hole.start, after)
+        self.compacted_to = 0  # the copy may have records that this log had removed
+        self._note_holes()
+        self._replay()
+
+    def _lower_guessed_epochs(self, end: Offset, epoch: LeaderEpoch) -> None:
+        """Give the holes before an offset at most the epoch that a copy has at that offset."""
+        capped = EpochCache([(min(epoch, each), start) for each, start in self.epochs.entries])
+        for hole in self.holes:
+            if hole.end <= end and self.epochs.epoch_of(hole.end - 1) > epoch:
+                self._splice(hole, placeholders(hole.start, hole.end, capped), hole.start)
+
+    def allow_gaps(self, offset: Offset) -> None:
+        """Accept gaps below an offset, because another replica has compacted its log so far."""
+        self._segments.allow_gaps(max(self.gaps_below, offset), self.epochs)
+
+    def _mend(self, segment: Segment, end: Offset) -> None:
+        from minikafka.core.log.damage.damage_scan import KnownFile
+        from minikafka.core.log.damage.mending import set_damage_aside
+
+        base = segment.base_offset
+        expected = KnownFile(
+            self.gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
+        )
+        first = expected.start(base, self._segments.epoch_before(segment))
+        if set_damage_aside(self.storage, segment.name, first, expected):
+            self.awaits_copy = True
+        else:
+            self.storage.fsync(segment.name)  # before its indexes
+            stem = segment.name.removesuffix(".log")
+            logger.warning(
+                "%s.index or .timeindex does not match the log, and is rebuilt", stem
+            )
+        self._reload(segment, base)
+        self._note_holes()
+
+    def _splice(self, hole: Hole, batches: Iterable[Batch], first: Offset) -> None:
+        from minikafka.core.log.damage.mending import Splice, splice
+
+        segment = self._segments.items[self._segments.index_of(hole.start)]
+        for offset in (hole.start, hole.end):
+            segment.check_truncation(offset)
+        part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
+        base, end = min(first, segment.base_offset), segment.next_offset
+        splice(self.storage, segment.name, [part], segment_name(self.name, base))
+        self._reload(segment, base, end)
+
+    def _reload(self, segment: Segment, base_offset: Offset, end: Offset | None = None) -> None:
+        """Read a segment from its file; if it ends before `end`, mend it."""
+        index = self._segments.index_of(segment.base_offset)
+        segment = self._segments.reload(index, base_offset)
+        if end is not None and segment.size < self.storage.size(segment.name):
+            self._mend(segment, end)
+        self._segments.active.limit_age(self.config.max_segment_ms)
+        self._schedule_point()
+
+    def _despite_damage(self, action: Callable[[], T]) -> T:
+        """Run an action that reads files; mend each damaged file, and run the action again."""
+        for _ in range(len(self._segments)):
+            try:
+                return action()
+            except DamagedRecords as damage:
+                [segment] = [each for each in self._segments if each.name == damage.name]
+                self.mend(segment)
+        return action()
+
+    def _prepare_truncation(self, offset: Offset) -> None:
+        """Make sure that a truncation removes no offset before `offset` because of damage."""
+        self._segments.items[self._segments.index_of(offset)].check_truncation(offset)
+        for hole in self.holes:
+            if hole.start < offset < hole.end:
+                parts = (hole.start, offset), (offset, hole.end)
+                batches = [each for part in parts for each in placeholders(*part, self.epochs)]
+                self._splice(hole, batches, hole.start)
+
+    def _close_filled_holes(self) -> None:
+        """Close the holes whose records are in the files again."""
+        for hole in self.holes:
+            if self._despite_damage(partial(self._has_records, hole)):
+                close_holes(self.storage, self.name, hole.start, hole.end)
+                self._note_holes()
+                self._replay()
+
+    def _has_records(self, hole: Hole) -> bool:
+        """Return True if a hole is filled: a crash has ended a repair, or a user has made one."""
+        batches = batches_from(self._segments, hole.start)
+        inside = takewhile(lambda batch: batch.base_offset < hole.end, batches)
+        return not any(map(is_placeholder, inside))
+
+    def _note_holes(self) -> None:
+        self._segments.holes = read_holes(self.storage, self.name)
+        self.awaits_copy = self.awaits_copy and bool(self.holes)
+
+    def _clip_holes(self) -> None:
+        if holes := self.holes:
+            clip_holes(self.storage, self.name, self.log_start_offset, self.log_end_offset)
+            self._note_holes()
+            if self.holes != holes:
+                self._replay()
+
+    def _replay(self) -> None:
+        """Read the epochs and the producers again, if they were read from a log with holes."""
+        if not self._unsure_below:
+            return
+        opened = self._read_state()
+        assert not isinstance(opened, int), "an open log has segments"
+        for epoch, start in self.epochs.entries:
+            if start == self.log_end_offset:
+                opened.epochs.assign(epoch, start)
+        self.epochs, self.producers = opened[3:]
+        self.producers.transactions.on_high_watermark(self.high_watermark)
+
+    def _read_state(self, *, has_point: bool = False) -> OpenedLog | Offset:
+        """Return the result of `open_log`, from the last recovery point."""
+        segments = self._segments
+
+        def read() -> OpenedLog | Offset:
+            nonlocal has_point
+            if not has_point:
+                segments.point = segments.point_before(segments.active.next_offset)
+            has_point = False  # each read changes the producers of its point
+            return open_log(self.storage, self.name, segments)
+
+        opened = self._despite_damage(read)
+        read_from = 0 if segments.point is None else segments.point.offset
+        ends = [hole.end for hole in self.holes if hole.end > read_from]
+        self._unsure_below = max(ends, default=0)
+        return opened
+
+    def _schedule_point(self) -> None:
+        """Compute the size of the active segment at which the next recovery point is due."""
+        self._point_due = self._segments.active.size + self._segments.bytes_to_next_point
