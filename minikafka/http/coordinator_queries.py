@@ -6,8 +6,7 @@ A paused broker gets no request, so its groups and transactions are missing unti
 from __future__ import annotations
 
 import asyncio
-from collections import deque
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
@@ -15,7 +14,6 @@ from typing import Any
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.waiting import cancel_and_wait
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, by_topic, to_ms
@@ -27,14 +25,6 @@ BROKER_SECONDS = 2.0
 _LIST_TRANSACTIONS_VERSION = 1
 _DESCRIBE_TRANSACTIONS_VERSION = 0
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
-SAMPLE_SECONDS = 2.0
-PAUSE_RATIO = 50
-"""The pause after a sample is at least this many times the duration of the sample."""
-PAUSE_SECONDS_MAX = 10.0
-"""On a busy machine, a sample also takes the time of other processes."""
-KEPT_MS = 10 * 60_000
-SAMPLES_MAX = 300
-GROUPS_MAX = 500
 
 
 async def ask_broker(
@@ -166,49 +156,3 @@ def _transaction(state: Any, broker: int) -> dict[str, Any]:
             for topic in state.topics
         ],
     }
-
-
-class LagHistory:
-    """The lag of each group in the last ten minutes."""
-
-    def __init__(self) -> None:
-        self._samples: dict[str, deque[tuple[int, int]]] = {}
-        self._task: asyncio.Task[None] | None = None
-
-    def watch(self, cluster: AsyncCluster) -> None:
-        """Begin to take samples."""
-        self._task = asyncio.get_running_loop().create_task(self._watch(cluster))
-
-    async def close(self) -> None:
-        """Take no more samples; may be called again."""
-        await cancel_and_wait(self._task)
-
-    def add(self, time_ms: int, groups: Iterable[Mapping[str, Any]]) -> None:
-        """Add a sample for each group whose lag is known in all partitions."""
-        for name, samples in list(self._samples.items()):
-            while samples and not time_ms - KEPT_MS <= samples[0][0] <= time_ms:
-                samples.popleft()
-            if not samples:
-                del self._samples[name]
-        for group in groups:
-            name, lags = group["group_id"], [each["lag"] for each in group["offsets"]]
-            has_room = name in self._samples or len(self._samples) < GROUPS_MAX
-            if lags and None not in lags and has_room:
-                samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
-                samples.append((time_ms, sum(lags)))
-
-    def groups(self) -> list[dict[str, Any]]:
-        """Return the samples of each group."""
-        return [
-            {"group_id": name, "samples": list(samples)}
-            for name, samples in sorted(self._samples.items())
-        ]
-
-    async def _watch(self, cluster: AsyncCluster) -> None:
-        loop = asyncio.get_running_loop()
-        while True:
-            began = loop.time()
-            groups, _ = await groups_of(cluster, members=False)
-            self.add(cluster.overview(with_topics=False).timestamp_ms, groups)
-            pause = max(SAMPLE_SECONDS, PAUSE_RATIO * (loop.time() - began))
-            await asyncio.sleep(min(pause, PAUSE_SECONDS_MAX))

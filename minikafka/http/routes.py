@@ -20,9 +20,9 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.method_calls import verb_of
 from minikafka.cluster.restoring import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.coordinator_queries import LagHistory
 from minikafka.http.feed import Feed
 from minikafka.http.fields import checked_text
+from minikafka.http.lag_history import LagHistory
 from minikafka.http.structs import Fields, Id, Positive, about
 
 if TYPE_CHECKING:

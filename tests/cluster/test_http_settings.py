@@ -9,7 +9,7 @@ import pytest
 
 from minikafka import Record
 from minikafka.faults import BrokerFault, cluster_faults
-from minikafka.http import coordinator_queries
+from minikafka.http import lag_history
 from tests.support.http_api import Api, serving
 
 RESET = "/v1/groups/reset-offsets"
@@ -88,10 +88,10 @@ async def test_lag_is_sampled_without_a_listener() -> None:
 
 def test_lag_history_forgets_old_samples_and_guesses_none() -> None:
     """A partition without a leader has no lag, so the sum would be too low."""
-    history = coordinator_queries.LagHistory()
+    history = lag_history.LagHistory()
     history.add(0, [{"group_id": "old", "offsets": [{"lag": 1}]}])
     offsets = {"new": [{"lag": 1}, {"lag": 2}], "unknown": [{"lag": 1}, {"lag": None}]}
-    late = coordinator_queries.KEPT_MS + 1
+    late = lag_history.KEPT_MS + 1
     history.add(late, [{"group_id": name, "offsets": each} for name, each in offsets.items()])
     assert history.groups() == [{"group_id": "new", "samples": [(late, 3)]}]
 

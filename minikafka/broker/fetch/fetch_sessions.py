@@ -16,7 +16,7 @@ from minikafka.broker.purgatory import Condition, Delayed, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
-from minikafka.core.replication.isr import SessionActivity
+from minikafka.core.replication.progress import SessionActivity
 from minikafka.core.wire.fetch import FetchPartition, next_epoch
 
 if TYPE_CHECKING:

@@ -27,8 +27,8 @@ from minikafka.core.base.ids import Offset, ProducerId, TopicId
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.partition_log import PartitionLog, Slice
 from minikafka.core.replication.follower import COPY_EPOCH, END_EPOCH
-from minikafka.core.replication.isr import SessionActivity
 from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.replication.progress import SessionActivity
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 
 

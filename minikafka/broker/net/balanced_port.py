@@ -9,7 +9,7 @@ import asyncio
 import socket
 from collections.abc import Callable
 
-from minikafka.broker.net.descriptors import keep_from_forks
+from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.listening import BACKLOG, bind_sockets
 from minikafka.broker.net.socket_server import Server, accept_no_more
 

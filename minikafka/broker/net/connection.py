@@ -3,11 +3,6 @@
 The dispatcher mutes a client's connection while a request waits. Requests of brokers can overlap,
 but the responses always leave in the order of the requests (W1). All responses that are ready leave
 in one write. Counterpart: SocketServer.
-
-This module also provides the memory for large frames, which the log keeps.
-
-A new page costs more than the copy of its bytes from the socket, if the kernel maps the pages one
-by one. So this module maps all pages of a large frame at once, if the system supports that.
 """
 
 from __future__ import annotations
@@ -21,14 +16,13 @@ from struct import Struct
 from typing import Protocol, TypeAlias, cast
 
 from minikafka.broker.net.descriptors import make_room
+from minikafka.broker.net.frame_memory import new_memory
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
 from minikafka.broker.net.turns import Turns
 from minikafka.core.security.session import OPEN_SESSION, Session
-from minikafka.system import RESET_ON_CLOSE, mapped_at_once
+from minikafka.system import RESET_ON_CLOSE
 
-MAPPED_BYTES_MIN = 128 * 1024
-"""The least size of a frame with a mapping of its own. The rest of its last page is unused."""
 Buffer: TypeAlias = bytes | bytearray | memoryview
 OnRefused: TypeAlias = Callable[[str | None, str, memoryview | None], None]
 """Gets the client id, the reason and the frame of a connection that the broker closes."""
@@ -53,16 +47,6 @@ _HTTP_METHODS = (
     b"CONN",
     b"PRI ",
 )
-
-
-def new_memory(size: int) -> memoryview:
-    """Return writable memory; it is freed when its last view is gone.
-
-    Raises:
-        MemoryError: there is not enough memory.
-    """
-    mapped = mapped_at_once(size) if size >= MAPPED_BYTES_MIN else None
-    return memoryview(bytearray(size)) if mapped is None else mapped
 
 
 def _nothing() -> None:

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 
-from minikafka.broker.net.descriptors import keep_from_forks
+from minikafka.broker.net.forks import keep_from_forks
 from minikafka.system import IS_WINDOWS
 
 BACKLOG = 1024

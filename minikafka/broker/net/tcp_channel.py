@@ -8,7 +8,7 @@ from struct import Struct
 from typing import TypeAlias
 
 from minikafka.broker.net.channel import Channel, PendingRequest
-from minikafka.broker.net.connection import new_memory
+from minikafka.broker.net.frame_memory import new_memory
 from minikafka.broker.net.links import LinkTable
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.wire.codec import decode_response, encode_request

@@ -117,7 +117,7 @@ Where to find the code
 This folder has no clock and sends nothing; the broker drives it.
 
     leader.py                             the high watermark, and the ISR to request
-    isr.py                                a follower's progress, and when it is in sync
+    progress.py, isr.py                   a follower's progress, and when it is in sync
     follower.py                           appending and truncating
     quota.py, selector.py                 throttled replication; reading from followers
     core/log/epoch_cache.py               the offset at which each epoch starts

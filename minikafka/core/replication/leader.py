@@ -23,13 +23,8 @@ from minikafka.core.base.ids import NO_OFFSET, BrokerId, LeaderEpoch, Offset
 from minikafka.core.log.partition_log import AppendInfo, PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
-from minikafka.core.replication.isr import (
-    FollowerProgress,
-    SessionActivity,
-    effective_min_isr,
-    is_caught_up,
-    may_join,
-)
+from minikafka.core.replication.isr import effective_min_isr, is_caught_up, may_join
+from minikafka.core.replication.progress import FollowerProgress, SessionActivity
 
 
 class IsrRequest(Struct, frozen=True):

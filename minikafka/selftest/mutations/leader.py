@@ -9,8 +9,8 @@ from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.replicas.isr_changes import IsrChanges
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.replication import leader
-from minikafka.core.replication.isr import FollowerProgress
 from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.replication.progress import FollowerProgress
 from minikafka.selftest.mutations.mutation import (
     RESTLESS,
     Mutation,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.core.log import recovery, segments
-from minikafka.core.replication.isr import FollowerProgress
+from minikafka.core.replication.progress import FollowerProgress
 from minikafka.selftest.mutations.mutation import Mutation, transactional, wrapping
 from minikafka.selftest.mutations.transaction_coordinator import accepts_late_ends
 

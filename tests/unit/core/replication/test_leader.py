@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.replication.isr import SessionActivity
 from minikafka.core.replication.leader import IsrRequest, PartitionLeader
+from minikafka.core.replication.progress import SessionActivity
 from tests.support.builders import NOW_TIMESTAMP_MS, append, batch_of, open_log
 
 LAG_MS = 30_000

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.core.base.ids import NO_OFFSET
-from minikafka.core.replication.isr import FollowerProgress
+from minikafka.core.replication.progress import FollowerProgress
 
 
 def test_follower_offsets_are_unknown_before_its_first_fetch() -> None:

@@ -6,7 +6,7 @@ import mmap
 
 import pytest
 
-from minikafka.broker.net.connection import MAPPED_BYTES_MIN, new_memory
+from minikafka.broker.net.frame_memory import MAPPED_BYTES_MIN, new_memory
 
 
 @pytest.mark.parametrize("size", [5, MAPPED_BYTES_MIN - 1, MAPPED_BYTES_MIN, 1_000_001])
