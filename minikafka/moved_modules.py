@@ -22,6 +22,7 @@ _AIMED = (
 MOVED = {
     **{name: f"core.{name}" for name in _CORE},
     **{name: f"broker.{name}" for name in ("apis", "net", "requests")},
+    "report": "harness",
     "sim.faults": "selftest.faults",
     "sim.faults.common_faults": "sim.chaos",
     **{f"sim.faults.{name}_faults": f"selftest.faults.{name}" for name in _AIMED},

@@ -18,8 +18,8 @@ from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.placeholders import PLACEHOLDERS, check_placeholders, names_in
 from minikafka.harness.input_sources import TOPIC
+from minikafka.harness.passwords import password_mask, value_mask
 from minikafka.harness.template import from_template
-from minikafka.report.passwords import password_mask, value_mask
 from minikafka.system import command_line, split_command
 
 FAULTS: Mapping[str, str] = {

@@ -13,8 +13,8 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding, finding_advice
 from minikafka.check.verdict import Verdict
 from minikafka.core.base.words import listed
-from minikafka.report.axes import number_text, time_axis
-from minikafka.report.page import Markup, document, drawings, element, joined, table, xml_text
+from minikafka.harness.axes import number_text, time_axis
+from minikafka.harness.page import Markup, document, drawings, element, joined, table, xml_text
 
 _LANES = {
     "input": ("stored", "answered", "aborted"),

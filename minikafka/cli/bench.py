@@ -27,8 +27,8 @@ from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_not
 from minikafka.cli.parsing import check_target
 from minikafka.cli.running import interrupts
 from minikafka.core.base.words import printable
+from minikafka.harness.passwords import masked_values, password_mask
 from minikafka.harness.user_files import read_text
-from minikafka.report.passwords import masked_values, password_mask
 from minikafka.system import drop_output, is_closed_pipe
 
 TERMINAL_FIGURES = 7

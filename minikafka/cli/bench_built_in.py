@@ -17,7 +17,7 @@ from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.bench import BenchFiles, finish, run_file
 from minikafka.cli.failures import failures_of
 from minikafka.cli.parsing import one_of, parse_pairs
-from minikafka.report.passwords import masked_values, password_mask
+from minikafka.harness.passwords import masked_values, password_mask
 
 _CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
 _FAULTS = ("kill", "power", "pause", "isolate", "cut-in", "cut-out", "alone", "cut")

@@ -1,4 +1,4 @@
-"""What `check`, `bench` and the command line share: child processes, input and stories.
+"""What `check`, `bench` and the command line share: child processes, input, stories and reports.
 
 `check` and `bench` may not import each other, so what both need is here. Start with
 `child_process.py`, which runs a command, reads its output and tracks its descendants, so that
@@ -8,4 +8,9 @@ faults to cause and how to judge a run.
 
 `record_reader.py` is the only reader of record files, and `input_sources.py` applies it to
 `--input`. `schema_files.py` and `registry_client.py` register the schemas of such records.
+
+`page.py` builds a report as a single HTML file without scripts, so that it opens without a
+server or a network. It escapes every string that is not `Markup`, because reports quote the
+user's data. `axes.py` chooses round numbers for charts, and `passwords.py` masks the passwords
+in commands and settings. Each command supplies the content of its report.
 """

@@ -14,6 +14,7 @@ from minikafka.moved_modules import MOVED
     [
         *MOVED.items(),
         ("log.storage", "core.log.storage"),
+        ("report.page", "harness.page"),
         ("wire.shapes", "core.wire.shapes"),
         ("wire.versions", "core.wire.versions"),
     ],

@@ -8,8 +8,8 @@ from minikafka.bench.figures import figure_of
 from minikafka.bench.report.labels import common_text, row_names, shortened, text_width
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
-from minikafka.report.axes import linear_axis, number_text
-from minikafka.report.page import DRAWING_STYLE, Markup, element, in_light_colours
+from minikafka.harness.axes import linear_axis, number_text
+from minikafka.harness.page import DRAWING_STYLE, Markup, element, in_light_colours
 
 _WIDTH, _MARGIN, _HEAD = 960, 24, 60
 _INNER = _WIDTH - 2 * _MARGIN

@@ -8,8 +8,8 @@ from functools import cache, partial
 from minikafka.bench.report.labels import common_text, row_names
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
-from minikafka.report.axes import seconds_text
-from minikafka.report.page import Markup, document, drawings, element, folded, joined, table
+from minikafka.harness.axes import seconds_text
+from minikafka.harness.page import Markup, document, drawings, element, folded, joined, table
 
 _WIDTH_ALONE, _WIDTH_BESIDE = 1100, 620
 _ROLES_MAX = 100

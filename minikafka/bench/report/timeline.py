@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from minikafka.bench.report.labels import shortened, text_width
 from minikafka.bench.results import ExperimentRow
-from minikafka.report.axes import (
+from minikafka.harness.axes import (
     Axis,
     linear_axis,
     log_axis,
@@ -19,7 +19,7 @@ from minikafka.report.axes import (
     seconds_text,
     time_axis,
 )
-from minikafka.report.page import NARROW, Markup, element, joined
+from minikafka.harness.page import NARROW, Markup, element, joined
 
 STYLE = """
 svg .title { font-size: 16px; font-weight: 600 } svg .paper { fill: var(--panel) }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.report.axes import linear_axis, log_axis, number_text, time_axis
+from minikafka.harness.axes import linear_axis, log_axis, number_text, time_axis
 
 VALUES = [
     0.0,

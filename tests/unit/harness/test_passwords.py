@@ -11,7 +11,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
 from minikafka.check.verdict import JudgedRun, verdict_of
 from minikafka.check.verdict_files import write_files
-from minikafka.report.passwords import password_mask
+from minikafka.harness.passwords import password_mask
 
 
 @pytest.mark.parametrize(
