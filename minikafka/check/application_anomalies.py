@@ -178,7 +178,9 @@ class _Known:
         ):  # that kill only confirms the loss
             return self._why_omitted(record, commit)
         if end.clean and not self._steps(record, "refused"):
-            return AnomalyCause.NOT_FLUSHED
+            received_s = self._steps(record, "received")[-1].at_s
+            has_failed = _between(self._of_kind["failed"], received_s, commit.at_s)
+            return AnomalyCause.WRITE_DROPPED if has_failed else AnomalyCause.NOT_FLUSHED
         return self._why_early_commit(record, commit)
 
     def _why_omitted(self, record: str, commit: RunStep) -> AnomalyCause:
