@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from typing import TYPE_CHECKING
-from zlib import crc32
 
 from msgspec import Struct
 
@@ -21,10 +20,16 @@ from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.client.producer import RemoteProducer
 from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.values import Outgoing
-from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
+from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.records.compressors import Codec
-from minikafka.harness.record_reader import CSV_NOTE, are_records, has_csv_header, parse_record
+from minikafka.harness.record_reader import (
+    CSV_NOTE,
+    has_csv_header,
+    is_dump,
+    looks_like_record,
+    parse_record,
+)
 from minikafka.harness.user_files import InvalidInput
 
 if TYPE_CHECKING:
@@ -82,7 +87,6 @@ def produce(
             partition=partition,
             acks=acks_number,
             codec=codec,
-            first_keyless=crc32(fresh_seed().encode()),  # or each call would fill partition 0
             retry_s=target.timeout_s,
         )
         encoder = None
@@ -215,7 +219,7 @@ def _note_format(first_lines: Sequence[str]) -> None:
     """Warn if the input is probably not meant as plain values."""
     if has_csv_header(first_lines):
         show_note(f"{COMMAND}: the input {CSV_NOTE}")
-    elif are_records(first_lines):
+    elif is_dump(first_lines) or any(map(looks_like_record, first_lines)):
         show_note(
             f"{COMMAND}: every line is sent as a value; add --format json to read keys and headers from it"
         )

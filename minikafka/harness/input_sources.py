@@ -13,7 +13,13 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.cluster.client.values import partition_for_key
-from minikafka.harness.record_reader import CSV_NOTE, InputRecord, has_csv_header, read_entries
+from minikafka.harness.record_reader import (
+    CSV_NOTE,
+    InputRecord,
+    has_csv_header,
+    looks_like_record,
+    read_entries,
+)
 from minikafka.harness.template import from_template
 from minikafka.harness.user_files import InvalidInput, read_text
 
@@ -92,6 +98,12 @@ def read_sources(
     values = [line for line in lines[:2] if isinstance(line, str)]
     if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
         logger.warning("--input: %s %s", path, CSV_NOTE)
+    elif any(map(looks_like_record, values)):
+        logger.warning(
+            "--input: every line of %s is loaded as a value; to take keys from its lines, "
+            "send it with `minikafka produce --format json`",
+            path,
+        )
     return list(_by_topic(topic, lines[:records_max], topics))
 
 

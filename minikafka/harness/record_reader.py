@@ -11,6 +11,7 @@ import csv
 import json
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Any
 
 import msgspec
@@ -37,7 +38,6 @@ _OF_CONSUME = {*_HAND_WRITTEN, "offset", "key_schema", "value_schema"}
 _DUMP_START = re.compile(
     r'\{"topic": ?"[^"]*", ?"partition": ?\d+, ?"offset": ?\d+, ?"timestamp_ms": ?-?\d+, ?"key"'
 )
-_RECORD_START = re.compile(r'\s*\{\s*"key"\s*:.*"value"\s*:')
 _COLUMN_NAME = re.compile(r"\s*[^\W\d][^\d{}:=@]*\d?\s*")
 
 CSV_NOTE = (
@@ -68,7 +68,7 @@ class InputRecord(Struct, frozen=True):
 
 
 def read_entries(text: str, name: str, option: str) -> Sequence[str | InputRecord]:
-    """Return the records of a text, or its plain values if it does not consist of records.
+    """Return the records of a dump, or the plain values of any other text.
 
     Args:
         name: the name of the file, for error messages.
@@ -78,7 +78,7 @@ def read_entries(text: str, name: str, option: str) -> Sequence[str | InputRecor
     """
     entries = split_entries(text, f"{option}: {name}")
     values = [entry for _, entry in entries]
-    if not are_records(values):
+    if not is_dump(values):
         return values
     return [parse_record(entry, f"{option}: line {line} of {name}") for line, entry in entries]
 
@@ -127,27 +127,27 @@ def _one_line(text: str) -> str:
     return _LAYOUT.sub(lambda found: found[1] or (f"{found[2]} " if found[2] else ""), text)
 
 
-def are_records(entries: Sequence[str]) -> bool:
-    """Return True if any entry is from a dump, or at least half are hand-written records.
+def is_dump(entries: Sequence[str]) -> bool:
+    """Return True if any entry was printed by a tool that dumps topics.
 
     The decision is for the whole file, so that a damaged record never passes as a value.
     """
-    hand_written = 0
     for entry in entries:
         if _DUMP_START.match(entry):
             return True
-        if '"offset"' not in entry and '"key"' not in entry:
-            continue
-        try:
-            fields = _json_object(entry)
-        except ValueError:
-            hand_written += bool(_RECORD_START.match(entry))
-            continue
-        # An event of an application can have just a position and a time, too.
-        if _dumping_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
-            return True
-        hand_written += {"key", "value"} <= fields.keys() <= _HAND_WRITTEN
-    return 2 * hand_written >= len(entries)
+        with suppress(ValueError):
+            fields = _json_object(entry) if '"offset"' in entry else {}
+            # An event of an application can have just a position and a time, too.
+            if _dumping_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
+                return True
+    return False
+
+
+def looks_like_record(entry: str) -> bool:
+    """Return True for `{"key": ..., "value": ...}`, which may also be an application's event."""
+    with suppress(ValueError):
+        return {"key", "value"} <= _json_object(entry).keys() <= _HAND_WRITTEN
+    return False
 
 
 def _json_object(text: str) -> dict[str, Any]:

@@ -39,7 +39,6 @@ class RemoteProducer:
     Args:
         partition: for all records; None chooses by key, and in turn for records without one.
         acks: -1, 0 or 1.
-        first_keyless: the partition, modulo their number, of the first records without a key.
         retry_s: how long to retry a batch, as during a failover.
     """
 
@@ -51,7 +50,6 @@ class RemoteProducer:
         partition: int | None = None,
         acks: int = -1,
         codec: Codec = Codec.NONE,
-        first_keyless: int = 0,
         retry_s: float = RETRIES * RETRY_S,
     ) -> None:
         self._cluster = cluster
@@ -59,7 +57,7 @@ class RemoteProducer:
         self._partition = partition
         self._acks = acks
         self._codec = codec
-        self._next_keyless = first_keyless
+        self._next_keyless = 0
         self._retries = int(retry_s / RETRY_S)
         self._leaders = TopicLeaders(cluster, [topic])
 

@@ -16,7 +16,7 @@ trap clean_up EXIT
 
 start_shop() {
     minikafka up -d --data .kafka --topic orders:3 --topic bills --topic dead \
-        --input orders=@orders.jsonl
+        --input orders=@orders.txt
 }
 records() { minikafka consume --from-beginning --exit-at-end "$@"; }
 lag() { minikafka groups describe billing | awk '$1 == "billing" { print $5 }'; }
@@ -31,7 +31,7 @@ blog_state > "$top/blog.before"
 
 cd "$top/shop"
 echo tea > menu
-echo '{"key": "ada", "value": "tea"}' > orders.jsonl
+echo tea > orders.txt
 start_shop
 "$PYTHON" "$here/service.py" &
 service=$!

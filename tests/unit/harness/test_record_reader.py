@@ -18,7 +18,7 @@ HAND_WRITTEN = '{"key": "k", "value": {"price": 1.10}, "headers": {"try": 3}}'
 
 
 def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
-    (entry,) = read_entries(HAND_WRITTEN, "in", "--input")
+    _, entry = read_entries(f"{DUMPED}\n{HAND_WRITTEN}", "in", "--input")
     record = RecordMaker({"t": 50}).of_line("t", entry)
     assert (record.key, record.value) == (b"k", b'{"price": 1.10}')
     assert record.headers == (("try", b"3"),)
@@ -30,7 +30,13 @@ def test_object_with_further_fields_is_a_plain_value() -> None:
     assert read_entries(line, "in", "--input") == [line]
 
 
-@pytest.mark.parametrize("good", [DUMPED, HAND_WRITTEN], ids=["dumped", "hand-written"])
+def test_events_with_a_key_and_a_value_stay_values_with_a_warning(tmp_path, caplog) -> None:
+    (tmp_path / "events").write_text(HAND_WRITTEN)
+    (source,) = read_sources("@events", {}, tmp_path)
+    assert source.lines == [HAND_WRITTEN]
+    assert "produce --format json" in caplog.text
+
+
 @pytest.mark.parametrize(
     "damaged",
     [
@@ -43,11 +49,11 @@ def test_object_with_further_fields_is_a_plain_value() -> None:
         '{"value": 1, "partition": 1.5}',
     ],
 )
-def test_damaged_record_is_refused_with_its_line_number(good: str, damaged: str) -> None:
+def test_damaged_record_is_refused_with_its_line_number(damaged: str) -> None:
     with pytest.raises(InvalidInput, match="line 3 of in is not a record"):
-        read_entries(f"{good}\n\n{damaged}\n{good}\n", "in", "--input")
+        read_entries(f"{DUMPED}\n\n{damaged}\n{DUMPED}\n", "in", "--input")
     with pytest.raises(InvalidInput, match="line 1 of in is not a record"):
-        read_entries(f"{damaged}\n{good}\n", "in", "--input")
+        read_entries(f"{damaged}\n{DUMPED}\n", "in", "--input")
 
 
 @pytest.mark.parametrize("name", ["existing", "missing.jsonl"])
