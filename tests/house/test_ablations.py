@@ -62,13 +62,12 @@ def invariants_not_shown(root: Path) -> list[str]:
     return complaints + [f"{rule}: not listed" for rule in sorted(set(shown) - set(listed))]
 
 
-def test_every_invariant_is_shown_broken() -> None:
+def test_every_invariant_has_a_test_that_violates_it() -> None:
     """A test violates each invariant, and docs/maintainers/invariants.md names the test."""
     assert invariants_not_shown(ROOT) == []
 
 
-def test_every_check_is_an_invariant_of_the_document() -> None:
-    """docs/maintainers/invariants.md has every check, and the planted bugs that replace tests exist."""
+def test_every_registered_invariant_is_documented() -> None:
     import minikafka.sim.simulation  # noqa: F401 - registers them all
 
     listed = dict(
@@ -92,23 +91,20 @@ def test_every_check_is_an_invariant_of_the_document() -> None:
         ("", "test_x_breaks_r1_in_time", "R1: not listed"),
     ],
 )
-def test_planted_invariant_without_its_test_is_found(
+def test_invariant_without_a_violating_test_is_reported(
     row: str, test: str, complaint: str | None, tmp_path: Path
 ) -> None:
-    """The test is missing, or named wrongly, or the invariant is not listed."""
     plant(tmp_path, "docs/maintainers/invariants.md", f"{row}\n")
     plant(tmp_path, "tests/unit/sim/test_a.py", f"def {test}(): pass\n")
     found = [each for each in invariants_not_shown(tmp_path) if each.startswith("R1")]
     assert [each.partition(",")[0] for each in found] == ([complaint] if complaint else [])
 
 
-def test_every_stated_rule_has_an_ablation() -> None:
-    """tests/ablations/rules.py has a planted bug that disables each rule."""
+def test_every_protocol_rule_has_a_planted_bug_that_disables_it() -> None:
     assert rules_without_ablation(ROOT) == []
 
 
-def test_every_ablation_is_a_planted_bug() -> None:
-    """Every name in the tables is a planted bug."""
+def test_ablation_tables_name_only_existing_planted_bugs() -> None:
     used = [each for found in ABLATIONS.values() for each in found]
     assert all(ABLATIONS.values())
     assert [name for name in (*used, *EXPLORED) if name not in MUTATIONS] == []
@@ -132,8 +128,9 @@ def test_every_folder_of_the_protocol_states_rules() -> None:
         ("One.\n", []),
     ],
 )
-def test_rules_are_read_a_sentence_each(text: str, rules: list[str], tmp_path: Path) -> None:
-    """A rule may span lines, and the list ends at the next heading."""
+def test_docstring_rules_are_parsed_one_per_sentence(
+    text: str, rules: list[str], tmp_path: Path
+) -> None:
     plant(tmp_path, "minikafka/core/log/a.py", f'"""{text}"""\n')
     assert stated_rules(tmp_path) == ({"core/log/a.py": rules} if rules else {})
 
@@ -152,10 +149,9 @@ def test_rules_are_read_a_sentence_each(text: str, rules: list[str], tmp_path: P
         ("second-vote: B is c.", "core/log/a.py: second-vote is the id of something else, too"),
     ],
 )
-def test_planted_rule_without_ablation_is_found(
+def test_protocol_rule_without_an_id_or_a_planted_bug_is_reported(
     rules: str, complaint: str | None, tmp_path: Path
 ) -> None:
-    """Rules without an id, or with an id that is used elsewhere, are found too."""
     plant(
         tmp_path, "minikafka/core/log/a.py", f'"""A.\n\nRules of this file\n    {rules}\n"""\n'
     )
@@ -165,8 +161,7 @@ def test_planted_rule_without_ablation_is_found(
     assert found == ([complaint] if complaint else [])
 
 
-def test_planted_ablation_without_rule_is_found(tmp_path: Path) -> None:
-    """The table names only rules that some module states."""
+def test_planted_bug_for_an_unstated_rule_is_reported(tmp_path: Path) -> None:
     plant(
         tmp_path,
         "minikafka/core/log/a.py",

@@ -44,13 +44,12 @@ def used_aliases(root: Path) -> list[str]:
     return complaints
 
 
-def test_project_uses_no_old_name() -> None:
+def test_project_uses_no_deprecated_alias() -> None:
     """Readers of the package, the manual and the examples learn one name for each thing."""
     assert used_aliases(ROOT) == []
 
 
 @pytest.mark.parametrize(("line", "name"), ALIASES.values())
-def test_planted_old_name_is_found(tmp_path: Path, line: str, name: str) -> None:
-    """Each pattern can fail, and the complaint gives the present name."""
+def test_use_of_a_deprecated_alias_is_reported(tmp_path: Path, line: str, name: str) -> None:
     root = plant(tmp_path, "docs/page.md", f"network.heal()\n{line}\n")
     assert used_aliases(root) == [f"docs/page.md:2: use {name}"]

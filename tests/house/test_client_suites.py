@@ -74,8 +74,7 @@ def test_only_tests_that_pass_on_apache_kafka_alone_are_differences() -> None:
     assert differences(RESULTS) == ["b"]
 
 
-def test_coverage_counts_tests_that_ran_on_both_sides() -> None:
-    """Skipped tests do not count."""
+def test_coverage_counts_only_tests_that_ran_on_both_kafka_and_minikafka() -> None:
     counts = {"tests": 3, "kafka": 2, "both": 1}
     assert recorded(RESULTS) == {"version": "1.2", **counts, "differences": ["b"]}
 
@@ -89,8 +88,7 @@ def test_tests_without_a_broker_are_left_out(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_test_that_takes_too_long_is_ended(tmp_path: Path) -> None:
-    """It has no exit status."""
+def test_client_test_is_killed_at_its_time_limit(tmp_path: Path) -> None:
     log = tmp_path / "log"
     assert run_test(Command(["sleep", "600"], tmp_path, {}), 0.01, log) is None
     assert run_test(Command(["sh", "-c", "echo out; exit 3"], tmp_path, {}), 600, log) == 3
@@ -161,7 +159,7 @@ def test_run_of_some_tests_keeps_the_other_results(tmp_path: Path, servers: list
     assert stored["minikafka"] == {"first": "passed", "second": "failed"}
 
 
-def test_choice_without_a_test_is_an_error(tmp_path: Path, servers: list[str]) -> None:
+def test_empty_test_selection_is_an_error(tmp_path: Path, servers: list[str]) -> None:
     """It would look like a run without differences."""
     options = Namespace(tests=["third"], on=None, differing=False, limit=600)
     with pytest.raises(RuntimeError, match="no test is chosen"):

@@ -34,12 +34,12 @@ def sets_in_order(root: Path) -> list[str]:
     ]
 
 
-def test_core_asks_no_clock_and_draws_no_chance() -> None:
+def test_core_uses_no_clock_or_random_source() -> None:
     """Time and random numbers are arguments, so that a run can be repeated."""
     assert clock_and_chance(ROOT) == []
 
 
-def test_core_never_shows_the_order_of_a_set() -> None:
+def test_core_never_depends_on_set_iteration_order() -> None:
     """The order of a set differs between processes, so no behaviour may depend on it."""
     assert sets_in_order(ROOT) == []
 
@@ -60,8 +60,7 @@ def test_core_never_shows_the_order_of_a_set() -> None:
         "x = id(object())",
     ],
 )
-def test_planted_clock_or_chance_is_found(text: str, tmp_path: Path) -> None:
-    """A banned call is found under any name it is imported by."""
+def test_use_of_a_clock_or_random_source_is_reported(text: str, tmp_path: Path) -> None:
     assert len(clock_and_chance(plant(tmp_path, "minikafka/core/log/a.py", text))) == 1
 
 
@@ -75,8 +74,9 @@ def test_planted_clock_or_chance_is_found(text: str, tmp_path: Path) -> None:
         "import random\ndef f(g: random.Random): return g.random()",
     ],
 )
-def test_harmless_names_are_let_through(text: str, tmp_path: Path) -> None:
-    """A parameter called `time` is not a clock."""
+def test_names_that_only_resemble_a_clock_or_random_source_are_allowed(
+    text: str, tmp_path: Path
+) -> None:
     assert clock_and_chance(plant(tmp_path, "minikafka/core/log/a.py", text)) == []
 
 
@@ -96,8 +96,7 @@ def test_harmless_names_are_let_through(text: str, tmp_path: Path) -> None:
         "class C:\n    def __init__(self): self.s = set()\n    def f(self): return self.s.pop()",
     ],
 )
-def test_planted_set_iteration_is_found(text: str, tmp_path: Path) -> None:
-    """Iterating a set is found by literal, call, operator, annotation and attribute."""
+def test_iteration_over_a_set_is_reported(text: str, tmp_path: Path) -> None:
     assert len(sets_in_order(plant(tmp_path, "minikafka/core/quorum/a.py", text))) == 1
 
 
@@ -113,6 +112,5 @@ def test_planted_set_iteration_is_found(text: str, tmp_path: Path) -> None:
         "def f(a: int, b: int):\n    for x in range(a - b): pass",
     ],
 )
-def test_asking_a_set_is_allowed(text: str, tmp_path: Path) -> None:
-    """Sorting, counting and membership tests do not depend on the order."""
+def test_order_independent_set_operations_are_allowed(text: str, tmp_path: Path) -> None:
     assert sets_in_order(plant(tmp_path, "minikafka/core/quorum/a.py", text)) == []

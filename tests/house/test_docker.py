@@ -81,8 +81,9 @@ def test_image_is_slim_and_not_root(dockerfile: Instructions) -> None:
     assert words.index("USER") < words.index("ENTRYPOINT")
 
 
-def test_image_copies_what_is_there_and_not_ignored(dockerfile: Instructions) -> None:
-    """Every copied file exists, and the ignore file lets it through."""
+def test_dockerfile_copies_only_existing_files_that_are_not_ignored(
+    dockerfile: Instructions,
+) -> None:
     allowed = (DOCKER / "Dockerfile.dockerignore").read_text("utf-8").splitlines()
     copied = [s for name, rest in dockerfile if name == "COPY" for s in rest.split()[:-1]]
     assert copied
@@ -95,7 +96,7 @@ def test_exposed_ports_are_those_listened_on(dockerfile: Instructions) -> None:
     assert last(dockerfile, "EXPOSE").split() == listens_on(command)
 
 
-def test_image_reads_the_variables_and_owns_the_directories_of_other_images(
+def test_image_supports_the_variables_and_data_directories_of_other_kafka_images(
     dockerfile: Instructions,
 ) -> None:
     """A new volume gets the owner of its directory in the image."""
@@ -115,8 +116,7 @@ def test_brokers_agree_about_the_voters(services: dict[str, Service]) -> None:
     assert voters == {}
 
 
-def test_published_ports_and_volumes_are_each_brokers_own(services: dict[str, Service]) -> None:
-    """A port under its own number, a volume at the data directory, and none of them twice."""
+def test_each_compose_broker_has_its_own_port_and_volume(services: dict[str, Service]) -> None:
     compose = yaml.safe_load((DOCKER / "compose.yml").read_text("utf-8"))
     for name, service in services.items():
         port = option(service["command"], "--listen").rpartition(":")[2]
@@ -219,14 +219,13 @@ def test_compose_command_starts_is_healthy_and_stops(
             process.kill()
 
 
-def test_shell_form_is_refused() -> None:
-    """A command in shell form would swallow SIGTERM, and is found."""
+def test_dockerfile_command_in_shell_form_is_refused() -> None:
+    """The shell would not pass SIGTERM on."""
     with pytest.raises(ValueError, match="substring not found"):
         exec_form("minikafka up")
 
 
-def test_continued_lines_and_comments_are_read() -> None:
-    """The small parser joins continued lines and skips comments."""
+def test_dockerfile_parser_joins_continued_lines_and_skips_comments() -> None:
     text = "# x\nfrom a AS b\nRUN one \\\n    && two\n\nFROM c\n"
     parsed = instructions(text)
     assert parsed == [("FROM", "a AS b"), ("RUN", "one  && two"), ("FROM", "c")]

@@ -139,13 +139,11 @@ def unlisted_kips(root: Path) -> list[str]:
         unused_words,
     ],
 )
-def test_documents_name_what_is_there(rule: Rule) -> None:
-    """Links, paths, divergences and words of the documents exist; design notes keep their shape."""
+def test_links_paths_and_names_in_documents_exist(rule: Rule) -> None:
     assert rule(ROOT) == []
 
 
 def test_readme_is_short() -> None:
-    """The README stays below 200 lines."""
     assert len((ROOT / "README.md").read_text("utf-8").splitlines()) <= README_LINES_MAX
 
 
@@ -186,15 +184,15 @@ GOOD_NOTE = "# T\n\n## Context\n\n## Options\n\n## Decision\n\n## Cost\n"
         (unused_words, "docs/maintainers/glossary.md", "| record | `never_used` | x | y |\n"),
     ],
 )
-def test_planted_rot_is_found(rule: Rule, name: str, text: str, tmp_path: Path) -> None:
-    """Each kind of error is one complaint."""
+def test_each_kind_of_documentation_error_is_reported(
+    rule: Rule, name: str, text: str, tmp_path: Path
+) -> None:
     plant(tmp_path, "docs/divergence.md", "### `known`\n")
     plant(tmp_path, "minikafka/known.py", "# DIVERGENCE(known): why\n")
     assert len(rule(plant(tmp_path, name, text))) == 1
 
 
-def test_sound_documents_pass(tmp_path: Path) -> None:
-    """Links to headings and websites, and paths into the package, are not complaints."""
+def test_valid_links_and_paths_are_not_reported(tmp_path: Path) -> None:
     plant(tmp_path, "minikafka/core/log/a.py", "record = 1\n")
     text = "# Top\n\n[a](#top) [b](docs/b.md#part-two) [c](https://kafka.apache.org) `core/log/a.py`\n"
     plant(tmp_path, "a.md", text)

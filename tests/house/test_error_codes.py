@@ -29,7 +29,6 @@ def differences(ours: Mapping[str, int], theirs: Mapping[str, int]) -> list[str]
 
 
 def test_error_codes_are_those_of_the_protocol() -> None:
-    """The codes equal those of the schemas, in name and number."""
     assert differences(OURS, THEIRS) == []
 
 
@@ -48,6 +47,5 @@ def test_retriable_codes_are_those_of_the_protocol() -> None:
         {**OURS, "MADE_UP": 999},
     ],
 )
-def test_planted_difference_is_found(ours: dict[str, int]) -> None:
-    """A missing, a wrong and an invented code are each a difference."""
+def test_missing_wrong_or_extra_error_code_is_reported(ours: dict[str, int]) -> None:
     assert len(differences(ours, THEIRS)) == 1

@@ -21,7 +21,9 @@ def designs() -> list[Design]:
     return [design_of(0, number) for number in range(100)]
 
 
-def test_services_have_each_value_and_each_mistake(designs: list[Design]) -> None:
+def test_generated_services_cover_every_design_choice_and_mistake(
+    designs: list[Design],
+) -> None:
     """Two thirds of them are wrong, with exactly one mistake."""
     assert all(map(is_buildable, designs))
     assert Counter(len(mistakes_of(each)) for each in designs) == {1: 67, 0: 33}
@@ -30,13 +32,16 @@ def test_services_have_each_value_and_each_mistake(designs: list[Design]) -> Non
         assert {getattr(each, axis) for each in designs} >= values.keys()
 
 
-def test_seed_and_number_decide_on_a_design(designs: list[Design]) -> None:
+def test_generated_service_is_reproducible_from_its_seed_and_number(
+    designs: list[Design],
+) -> None:
     """A design is reproducible, so a measurement can resume or check one service again."""
     assert design_of(0, 7) == designs[7] != design_of(1, 7)
 
 
-def test_a_wrong_service_is_one_value_away_from_a_right_one(designs: list[Design]) -> None:
-    """Only a wrong service has true causes, and the judge has each of them."""
+def test_buggy_service_differs_from_a_correct_one_in_one_design_choice(
+    designs: list[Design],
+) -> None:
     for design in designs:
         assert bool(true_causes(design)) == bool(mistakes_of(design))
         assert set(true_causes(design)) <= AnomalyCause.__members__.keys()
@@ -62,7 +67,7 @@ def test_a_wrong_service_is_one_value_away_from_a_right_one(designs: list[Design
         ({"repeats": "forbidden", "sink": "redis", "state": "guarded-counter"}, True),
     ],
 )
-def test_some_values_are_mistakes_only_with_others(
+def test_some_design_choices_are_mistakes_only_in_combination(
     values: dict[str, Any], is_right: bool
 ) -> None:
     """Auto-commit depends on the client, and repeats depend on the write."""
@@ -82,7 +87,9 @@ def test_some_values_are_mistakes_only_with_others(
         ("latest", 1, ["RETRY"], "misnamed"),
     ],
 )
-def test_outcome(start: str, exit_code: int, causes: list[str], outcome: str) -> None:
+def test_benchmark_scores_a_verdict_by_its_exit_code_and_causes(
+    start: str, exit_code: int, causes: list[str], outcome: str
+) -> None:
     """A finding counts only with a true cause, and a check without a verdict never counts."""
     assert outcome_of(Design(start=start), exit_code, causes) == outcome
 

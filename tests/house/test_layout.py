@@ -7,8 +7,8 @@ import grimp
 CYCLE_FILES_MAX = 5
 
 
-def test_few_modules_import_each_other() -> None:
-    """No import cycle has more than 5 modules, imports for the type checker included."""
+def test_no_import_cycle_has_more_than_five_modules() -> None:
+    """Imports for the type checker count, too."""
     graph = grimp.build_graph("minikafka", cache_dir=None)
     cycles = {
         frozenset({module, *graph.find_upstream_modules(module)})

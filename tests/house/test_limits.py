@@ -36,7 +36,7 @@ def replaced_limits(root: Path) -> list[str]:
     ]
 
 
-def test_no_test_replaces_a_wait_or_a_limit() -> None:
+def test_no_test_patches_a_timeout_or_a_limit() -> None:
     """The gate tests the values that users get."""
     assert replaced_limits(ROOT) == []
 
@@ -50,6 +50,5 @@ def test_no_test_replaces_a_wait_or_a_limit() -> None:
         ("monkeypatch.setattr(system, 'IS_WINDOWS', True)", 0),
     ],
 )
-def test_planted_replacement_is_found(text: str, count: int, tmp_path: Path) -> None:
-    """Other constants may be replaced."""
+def test_patched_timeout_or_limit_is_reported(text: str, count: int, tmp_path: Path) -> None:
     assert len(replaced_limits(plant(tmp_path, "tests/test_a.py", text))) == count

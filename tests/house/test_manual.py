@@ -85,8 +85,7 @@ def missing_documents(root: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("rule", [repeated_examples, unknown_options, missing_documents])
-def test_manual_keeps_its_rules(rule: Rule) -> None:
-    """No example stands twice, and the options and pages that are named exist."""
+def test_manual_has_no_duplicate_examples_unknown_options_or_missing_pages(rule: Rule) -> None:
     assert rule(ROOT) == []
 
 
@@ -105,9 +104,8 @@ BODY = "    a = 1\n    b = a\n    assert b\n"
         (missing_documents, "minikafka/a.py", "# docs/a.md, docs/gone.md", 1),
     ],
 )
-def test_planted_mistake_is_found(
+def test_duplicate_example_unknown_option_or_missing_page_is_reported(
     rule: Rule, name: str, text: str, count: int, tmp_path: Path
 ) -> None:
-    """Each mistake is one complaint, and its sound neighbour is none."""
     plant(tmp_path, "docs/a.md", f"```python\ndef test_a():\n{BODY}```\n")
     assert len(rule(plant(tmp_path, name, text))) == count

@@ -41,21 +41,20 @@ def test_unit_tests_mirror_the_package() -> None:
 
 
 def test_every_folder_has_tests() -> None:
-    """No folder of the package is without a folder of tests."""
     assert untested_modules(ROOT) == []
 
 
 @pytest.mark.parametrize(
     "name", ["tests/unit/core/log/test_gone.py", "tests/unit/gone/test_segment.py"]
 )
-def test_planted_stray_test_is_found(name: str, tmp_path: Path) -> None:
-    """A test of a missing module or in an unknown folder is a complaint."""
+def test_unit_test_file_without_a_matching_module_is_reported(
+    name: str, tmp_path: Path
+) -> None:
     plant(tmp_path, "minikafka/core/log/segment.py", "")
     assert len(stray_unit_tests(plant(tmp_path, name, ""))) == 1
 
 
-def test_planted_untested_folder_is_found(tmp_path: Path) -> None:
-    """Only a folder without any test is a complaint."""
+def test_package_folder_without_tests_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "minikafka/core/log/segment.py", "")
     plant(tmp_path, "minikafka/core/quorum/roles.py", "")
     plant(tmp_path, "tests/unit/core/log/test_segment_rolling.py", "")

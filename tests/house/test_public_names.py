@@ -159,18 +159,15 @@ def undescribed_modules(root: Path) -> list[str]:
     ]
 
 
-def test_all_equals_the_public_names() -> None:
-    """`__all__` has the names without an underscore, and imported names that it passes on."""
+def test_dunder_all_lists_exactly_the_public_names() -> None:
     assert wrong_names(ROOT) == []
 
 
-def test_modules_take_only_what_is_offered() -> None:
-    """Modules do not import private names of each other."""
+def test_modules_import_only_public_names() -> None:
     assert unoffered_imports(ROOT) == []
 
 
-def test_every_module_says_what_it_holds() -> None:
-    """Every module has a docstring."""
+def test_every_module_has_a_docstring() -> None:
     assert undescribed_modules(ROOT) == []
 
 
@@ -183,8 +180,9 @@ def test_every_module_says_what_it_holds() -> None:
         "__all__ = []\nif x:\n    def append(): ...",
     ],
 )
-def test_planted_wrong_name_is_found(text: str, tmp_path: Path) -> None:
-    """A stale, missing or repeated name in `__all__` is a complaint."""
+def test_stale_missing_or_repeated_name_in_dunder_all_is_reported(
+    text: str, tmp_path: Path
+) -> None:
     assert len(wrong_names(plant(tmp_path, "minikafka/a.py", text))) == 1
 
 
@@ -199,26 +197,22 @@ def test_planted_wrong_name_is_found(text: str, tmp_path: Path) -> None:
         "__all__ = ['later']\ndef __getattr__(name): ...",
     ],
 )
-def test_passing_on_and_hiding_are_allowed(text: str, tmp_path: Path) -> None:
-    """A module may re-export a name, hide one, and import one on first use."""
+def test_re_exports_and_private_names_are_allowed(text: str, tmp_path: Path) -> None:
     assert wrong_names(plant(tmp_path, "minikafka/a.py", text)) == []
 
 
-def test_planted_import_past_the_offer_is_found(tmp_path: Path) -> None:
-    """Importing a private name is a complaint; importing a module is not."""
+def test_import_of_a_name_outside_dunder_all_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "minikafka/core/log/a.py", "__all__ = ['f']\nLIMIT = 3\ndef f(): ...")
     plant(tmp_path, "minikafka/core/log/__init__.py", "")
     text = "from minikafka.core.log import a\nfrom minikafka.core.log.a import LIMIT, f\n"
     assert len(unoffered_imports(plant(tmp_path, "minikafka/b.py", text))) == 1
 
 
-def test_planted_private_import_is_found(tmp_path: Path) -> None:
-    """Without `__all__`, a module offers the names that it defines without an underscore."""
+def test_import_of_a_private_name_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "minikafka/a.py", "import os\n_LIMIT = 3\ndef f(): ...")
     text = "from minikafka.a import _LIMIT, f, os\n"
     assert len(unoffered_imports(plant(tmp_path, "minikafka/b.py", text))) == 2
 
 
-def test_planted_silent_module_is_found(tmp_path: Path) -> None:
-    """A module without a docstring is a complaint."""
+def test_module_without_a_docstring_is_reported(tmp_path: Path) -> None:
     assert len(undescribed_modules(plant(tmp_path, "minikafka/a.py", "x = 1"))) == 1

@@ -55,18 +55,15 @@ def verbs_in_documents() -> list[str]:
     return sorted(found)
 
 
-def test_layout_equals_the_tree() -> None:
-    """The layout in CONTRIBUTING.md names exactly the folders that exist."""
+def test_documented_layout_matches_the_package_folders() -> None:
     assert wrong_layout(ROOT) == []
 
 
 def test_index_links_to_every_page() -> None:
-    """The tables of docs/README.md have every page of the manual."""
     assert missing_pages(ROOT) == []
 
 
-def test_planted_unlinked_page_is_found(tmp_path: Path) -> None:
-    """A page without a link is a complaint."""
+def test_page_missing_from_the_index_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "docs/README.md", "See [a](a.md#b).\n")
     plant(tmp_path, "docs/a.md", "")
     plant(tmp_path, "docs/b.md", "")
@@ -74,7 +71,6 @@ def test_planted_unlinked_page_is_found(tmp_path: Path) -> None:
 
 
 def test_make_commands_exist() -> None:
-    """Every `make` command in the documents is a target."""
     assert unknown_targets(ROOT) == []
 
 
@@ -85,8 +81,7 @@ def test_cli_verb_in_documents_exists(verb: str, capsys: pytest.CaptureFixture[s
     assert capsys.readouterr().err == ""
 
 
-def test_output_is_no_command() -> None:
-    """An error begins with the name of its command, and no reader types it."""
+def test_output_line_in_a_console_block_is_not_parsed_as_a_command() -> None:
     text = "```console\n$ minikafka up\nminikafka up: the port is in use\n```\n"
     assert commands(text) == [["minikafka", "up"]]
 
@@ -96,8 +91,7 @@ def test_unknown_cli_verb_is_refused() -> None:
     assert main(["no-such-verb", "--help"]) != 0
 
 
-def test_planted_wrong_layout_is_found(tmp_path: Path) -> None:
-    """A missing folder and a stale line are one complaint each."""
+def test_outdated_layout_diagram_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "minikafka/core/a.py", "")
     plant(tmp_path, "CONTRIBUTING.md", "```text\ngone/   y\n```\n")
     assert wrong_layout(tmp_path) == [
@@ -106,8 +100,7 @@ def test_planted_wrong_layout_is_found(tmp_path: Path) -> None:
     ]
 
 
-def test_planted_unknown_target_is_found(tmp_path: Path) -> None:
-    """A command without a target is found in a block and in a sentence."""
+def test_unknown_make_target_in_a_document_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "Makefile", "test:\n\tpytest\n")
     plant(tmp_path, "README.md", "Run `make tests`, or\n\n```sh\nmake up\nmake test\n```\n")
     assert unknown_targets(tmp_path) == ["README.md: make up", "README.md: make tests"]

@@ -20,8 +20,7 @@ def test_every_ruff_exception_has_its_reason() -> None:
     assert [reason for reason in exceptions if not re.match(r"\s*# \S", reason)] == []
 
 
-def test_every_folder_has_a_layer() -> None:
-    """Each folder of the package has a place in the layers; the core has its contracts."""
+def test_import_contracts_cover_every_package_folder() -> None:
     contracts = PYPROJECT["tool"]["importlinter"]["contracts"]
     placed = {
         name.strip("() ") for layer in contracts[0]["layers"] for name in layer.split("|")

@@ -36,8 +36,7 @@ def long_functions(root: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("rule", [long_files, long_functions])
-def test_nothing_is_too_long(rule: Rule) -> None:
-    """Every file has at most 1,000 lines and every function at most 60."""
+def test_files_and_functions_are_within_the_line_limits(rule: Rule) -> None:
     assert rule(ROOT) == []
 
 
@@ -49,8 +48,9 @@ def test_nothing_is_too_long(rule: Rule) -> None:
         (long_functions, "class C:\n    async def f(self):\n" + "        x = 1\n" * 60),
     ],
 )
-def test_planted_length_is_found(rule: Rule, text: str, tmp_path: Path) -> None:
-    """One line too many is a complaint, in the package and in the tests."""
+def test_file_or_function_over_the_line_limit_is_reported(
+    rule: Rule, text: str, tmp_path: Path
+) -> None:
     plant(tmp_path, "minikafka/a.py", text)
     plant(tmp_path, "tests/unit/b.py", text)
     assert len(rule(tmp_path)) == 2
@@ -61,5 +61,4 @@ def test_planted_length_is_found(rule: Rule, text: str, tmp_path: Path) -> None:
     [(long_files, "x = 1\n" * 1_000), (long_functions, "def f():\n" + "    x = 1\n" * 59)],
 )
 def test_length_at_the_limit_is_allowed(rule: Rule, text: str, tmp_path: Path) -> None:
-    """The limits are inclusive."""
     assert rule(plant(tmp_path, "minikafka/a.py", text)) == []

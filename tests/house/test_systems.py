@@ -26,19 +26,20 @@ def questions_about_the_system(root: Path) -> list[str]:
     ]
 
 
-def test_one_module_has_the_differences() -> None:
+def test_only_the_system_module_checks_the_platform() -> None:
     """mypy finds the other names that a system lacks."""
     assert questions_about_the_system(ROOT) == []
 
 
 @pytest.mark.parametrize("text", ["    import fcntl\n", "linux = sys.platform == 'linux'\n"])
-def test_planted_question_is_found(text: str, tmp_path: Path) -> None:
-    """A platform check is a complaint in every module except `system.py`."""
+def test_platform_check_outside_the_system_module_is_reported(
+    text: str, tmp_path: Path
+) -> None:
     plant(tmp_path, "minikafka/system.py", text)
     assert len(questions_about_the_system(plant(tmp_path, "minikafka/a.py", text))) == 1
 
 
-def test_suite_of_all_systems_exists() -> None:
+def test_files_of_the_cross_platform_suite_exist() -> None:
     """The gate does not run it as a whole, and so would not notice a renamed file."""
     names = (ROOT / "tests" / "systems" / "suite.txt").read_text("utf-8").split()
     assert [name for name in names if not (ROOT / name.partition("::")[0]).exists()] == []

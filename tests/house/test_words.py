@@ -33,6 +33,6 @@ def test_no_file_names_a_path_of_one_machine() -> None:
     assert foreign_paths(ROOT) == []
 
 
-def test_planted_home_directory_is_found(tmp_path: Path) -> None:
+def test_home_directory_path_in_a_file_is_reported(tmp_path: Path) -> None:
     root = plant(tmp_path, "minikafka/a.py", "# see /" + "home/me/x")
     assert len(foreign_paths(root)) == 1
