@@ -18,8 +18,7 @@ def test_a_test_that_hangs_fails(project: pytest.Pytester) -> None:
     result.stdout.fnmatch_lines(["timeout: 600.0s", "*Timeout*", "*Timeout*"])
 
 
-def test_async_tests_run_on_the_loop_of_users(project: pytest.Pytester) -> None:
-    """An `async def` test needs no marker, and gets the event loop of asyncio."""
+def test_async_tests_run_on_asyncio_without_a_marker(project: pytest.Pytester) -> None:
     project.makepyfile(
         "import asyncio\nasync def test_good():\n"
         "    assert type(asyncio.get_running_loop()).__module__.startswith('asyncio.')\n"
@@ -51,7 +50,7 @@ def test_order_is_shuffled_by_its_seed(project: pytest.Pytester) -> None:
     assert order("off") == sorted(order("1"))
 
 
-def test_workers_agree_on_the_order(project):
+def test_xdist_workers_collect_tests_in_the_same_order(project):
     """Each worker imports the files in its own order, and xdist refuses lists that differ."""
     project.makepyfile(**{f"test_{number}": "def test_a(): pass" for number in range(8)})
     project.runpytest_subprocess(".", "-n", "2").assert_outcomes(passed=8)

@@ -27,7 +27,7 @@ def passed(project, *options):
     return {f"{report.nodeid.split('/')[1]} {report.head_line[5:]}" for report in reports}
 
 
-def test_tiers_share_the_tests_of_the_gate(project):
+def test_each_gate_test_belongs_to_exactly_one_tier(project):
     """A test's own marker can move it to a later tier than that of its folder."""
     for folder in ("unit", "cluster", "house", "release"):
         plant(project.path, f"tests/{folder}/test_in_{folder}.py", MIXED)
@@ -76,7 +76,7 @@ def test_cheap_tiers_start_no_cluster_and_no_program(project, folder, test, prob
     assert (is_refused, result.ret) == ((False, 0) if folder == "cluster" else (True, 1))
 
 
-def test_newcomer_can_save_a_test_in_the_checkout(project):
+def test_unmarked_test_in_the_checkout_root_can_start_a_cluster(project):
     """The README asks for that, and its test starts a cluster without a marker of ours."""
     project.makepyfile("def test_orders(kafka): pass")
     project.runpytest_inprocess(".").assert_outcomes(passed=1)
