@@ -62,8 +62,9 @@ def test_nearly_every_block_is_run() -> None:
         ("```console\n$ minikafka up --brokers 0\n```\n", "a.md:2: the command fails"),
     ],
 )
-def test_planted_wrong_block_is_found(text: str, complaint: str, tmp_path: Path) -> None:
-    """The message names the page, the line and the problem."""
+def test_broken_code_block_is_reported_with_its_page_and_line(
+    text: str, complaint: str, tmp_path: Path
+) -> None:
     plant(tmp_path, "a.md", text)
     folder = tmp_path / "folder"
     folder.mkdir()
@@ -71,8 +72,7 @@ def test_planted_wrong_block_is_found(text: str, complaint: str, tmp_path: Path)
     assert found.startswith(complaint)
 
 
-def test_planted_wrong_program_is_found(tmp_path: Path) -> None:
-    """A script and a test that fail are named by their lines on the page."""
+def test_failing_python_block_is_reported_with_its_line(tmp_path: Path) -> None:
     script, test = "assert 1 == 2", "def test_x():\n    assert 3 == 4"
     plant(tmp_path, "a.md", f"```python\n{script}\n```\n\n```python\n{test}\n```\n")
     folder = tmp_path / "folder"
@@ -82,8 +82,7 @@ def test_planted_wrong_program_is_found(tmp_path: Path) -> None:
     assert "a.md:7: in test_x" in found
 
 
-def test_outputs_may_differ_in_numbers_and_where_the_page_says_so(tmp_path: Path) -> None:
-    """`…` is any text or any lines, and a number any number."""
+def test_expected_output_allows_other_numbers_and_ellipses(tmp_path: Path) -> None:
     command = "$ printf 'a\\nb\\nc 7 1.5s 0123456789abcdef\\n'"
     shown = "…\nc 12 0.25s fedcba9876543210"
     plant(tmp_path, "a.md", f"```console\n{command}\n{shown}\n```\n")
@@ -95,6 +94,5 @@ def test_outputs_may_differ_in_numbers_and_where_the_page_says_so(tmp_path: Path
 @pytest.mark.parametrize(
     ("got", "fits"), [("a\nb", True), ("a\nnote\nb\nnote", True), ("a", False), ("ab", False)]
 )
-def test_left_out_lines_may_be_none(got: str, fits: bool) -> None:
-    """A note that only a busy machine prints does not decide; the lines that are shown do."""
+def test_ellipsis_in_expected_output_matches_zero_or_more_lines(got: str, fits: bool) -> None:
     assert matches("a\n…\nb\n…", got) is fits
