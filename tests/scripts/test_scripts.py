@@ -1,4 +1,4 @@
-"""Every golden script says what the machine says."""
+"""The state machines produce the output that the golden scripts record."""
 
 from __future__ import annotations
 
@@ -16,19 +16,18 @@ TRANSACTIONS = sorted((HERE / "transactions").glob("*.txt"))
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=[path.stem for path in SCRIPTS])
-def test_replication(path: Path) -> None:
-    """Leader and follower machines, from a claim at the head of the file to its proof."""
+def test_replication_matches_its_golden_script(path: Path) -> None:
     check_script(path, ReplicationMachine().run)
 
 
 @pytest.mark.parametrize("path", TRANSACTIONS, ids=[path.stem for path in TRANSACTIONS])
-def test_transactions(path: Path) -> None:
-    """A transaction coordinator, its log and whoever asks it."""
+def test_transaction_coordinator_matches_its_golden_script(path: Path) -> None:
     check_script(path, TransactionMachine().run)
 
 
-def test_planted_difference_is_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A line that the machine does not say fails, and is right after a rewrite."""
+def test_outdated_golden_script_fails_until_it_is_rewritten(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.delenv("GOLDENS", raising=False)
     script = tmp_path / "planted.txt"
     script.write_text("# A claim.\n\nsay a=1\n----\nwrong\n", "utf-8")
