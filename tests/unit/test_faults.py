@@ -58,15 +58,13 @@ def test_fault_describes_itself(fault, words):
     assert str(fault) == words
 
 
-def test_each_fault_has_a_name_and_words_of_its_own():
-    """No fault shares a name, or falls back to its `repr`."""
+def test_each_fault_has_a_unique_name_and_a_description():
     assert len({kind.name for kind in KINDS}) == len(KINDS) > 20
     assert all("__str__" in vars(kind) for kind in KINDS)
 
 
 @pytest.mark.parametrize("kind", faults.cluster_faults(), ids=lambda kind: kind.name)
-def test_fault_has_the_same_name_everywhere(kind, capsys):
-    """The name is that of the method, of the route and of the command."""
+def test_fault_has_the_same_name_in_python_http_and_cli(kind, capsys):
     verb = kind.name.replace("_", "-")
     cluster = Cluster()
     is_link = issubclass(kind, faults.LinkFault)
@@ -121,8 +119,7 @@ def test_faults_apply_to_a_simulation_which_publishes_them(target):
 
 
 @pytest.mark.parametrize("network", ["s.network", "s.cluster.network"])
-def test_heal_has_one_meaning(network):
-    """It ends cuts and delays."""
+def test_heal_removes_both_partitions_and_delays(network):
 
     async def scenario(s):
         links = s.network if network == "s.network" else s.cluster.network
@@ -201,15 +198,14 @@ def check_link_calls(network, on_fault, released=()):
     assert faults.Disconnect("shop", 1, "reset") in seen
 
 
-def test_each_link_fault_has_wrong_calls():
+def test_each_link_fault_has_invalid_argument_cases():
     """A new fault takes part in the next two tests."""
     kinds = [kind for kind in faults.cluster_faults() if issubclass(kind, faults.LinkFault)]
     assert {kind.name for kind in kinds} == WRONG_CALLS.keys()
 
 
 @pytest.mark.realtime
-def test_sockets_refuse_wrong_link_faults():
-    """Nothing is accepted and ignored."""
+def test_real_cluster_rejects_invalid_link_faults():
     with Cluster(3, voters=1) as cluster:
         with RawClient.to(cluster.bootstrap_servers, PATIENCE_S) as client:
             client.exchange(struct.pack(">hhih4s", ApiKey.API_VERSIONS, 0, 1, 4, b"shop"))
@@ -220,7 +216,7 @@ def test_sockets_refuse_wrong_link_faults():
 
 
 @pytest.mark.parametrize("network", ["s.network", "s.cluster.network"])
-def test_simulation_refuses_the_same_link_faults(network):
+def test_simulation_rejects_invalid_link_faults(network):
     """A test can move between sockets and the simulator without losing a check."""
 
     async def scenario(s):
@@ -245,8 +241,7 @@ def test_simulation_accepts_released_calls_and_logs_those_without_effect(caplog)
     assert caplog.text.count("has no effect") == 4
 
 
-def test_simulation_keeps_the_calls_that_only_it_can_carry_out():
-    """A cut can name a host that is created later, and a bandwidth of 0 lifts a limit."""
+def test_simulation_can_cut_off_a_future_host_and_lift_a_bandwidth_limit():
 
     async def scenario(s):
         s.network.partition("later", 1)

@@ -1,4 +1,4 @@
-"""The plugin costs nothing where nobody asks for it, and gives clusters and seeds where they do."""
+"""The pytest plugin is cheap to import, and provides clusters and seeds on request."""
 
 from __future__ import annotations
 
@@ -151,8 +151,7 @@ def check_markers(project: pytest.Pytester, said: dict[str, str]) -> None:
     result.stdout.fnmatch_lines(list(said.values()))
 
 
-def test_marker_that_makes_no_sense_is_an_error(project: pytest.Pytester) -> None:
-    """A typing error in a marker fails the test with what is wrong."""
+def test_invalid_kafka_marker_is_an_error(project: pytest.Pytester) -> None:
     said = {
         "3": "*keyword arguments only*",
         "brokres=3": "*brokres*",
@@ -179,8 +178,9 @@ def simulated(project: pytest.Pytester, *options: str) -> pytest.RunResult:
 
 
 @pytest.mark.slow
-def test_simulated_test_fails_with_one_message(project: pytest.Pytester) -> None:
-    """The failure is the message and no traceback of the runner; it has the way back."""
+def test_failed_simulation_prints_one_message_with_the_replay_command(
+    project: pytest.Pytester,
+) -> None:
     result = simulated(project)
     result.assert_outcomes(failed=1)
     printed = result.stdout.str()
@@ -213,8 +213,9 @@ def test_options_choose_the_seeds(
     result.assert_outcomes(passed=int(passes), failed=int(not passes))
 
 
-def test_run_in_this_process_shows_the_scenario(project: pytest.Pytester) -> None:
-    """The traceback ends where the scenario failed, with its values; prints are captured."""
+def test_in_process_simulation_shows_the_traceback_and_output_of_the_scenario(
+    project: pytest.Pytester,
+) -> None:
     result = simulated(project, "--sim-in-process", "--sim-seed=2")
     result.stdout.fnmatch_lines(["*assert s.seed < 2, *", "*--sim-seed=2*", "ran seed 2"])
 
@@ -229,7 +230,7 @@ def test_run_in_this_process_shows_the_scenario(project: pytest.Pytester) -> Non
         "--sim-picture=.",
     ],
 )
-def test_option_that_makes_no_sense_is_bad_usage(project: pytest.Pytester, option: str) -> None:
+def test_invalid_sim_option_is_a_usage_error(project: pytest.Pytester, option: str) -> None:
     """No test may pass because nothing ran."""
     assert simulated(project, option).ret == pytest.ExitCode.USAGE_ERROR
 
@@ -283,7 +284,7 @@ def test_async_fixture_runs_in_the_loop_of_the_test(
         ("async def test_one(async_kafka): ...", "*needs pytest-asyncio*"),
     ],
 )
-def test_async_fixture_that_nothing_runs_says_why(
+def test_async_fixture_without_an_async_runner_fails_with_an_explanation(
     project: pytest.Pytester, test: str, message: str
 ) -> None:
     """A cluster in a loop that stands still would only time out."""
@@ -331,8 +332,7 @@ def test_session_cluster_is_clean_for_each_test(project: pytest.Pytester) -> Non
     project.runpytest_inprocess("-p", "no:randomly").assert_outcomes(passed=3)
 
 
-def test_failure_shows_the_cluster(project: pytest.Pytester) -> None:
-    """Faults, topics and failed requests are in the report, within forty lines."""
+def test_failure_report_includes_the_cluster_state(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
         import pytest
@@ -382,8 +382,7 @@ def test_marker_lists_the_options_of_a_cluster(project: pytest.Pytester) -> None
     }
 
 
-def test_misspelt_option_names_the_nearest(project: pytest.Pytester) -> None:
-    """A typo in the marker says what was meant."""
+def test_misspelled_marker_option_suggests_the_closest_match(project: pytest.Pytester) -> None:
     said = {
         "broker=1": "*no option 'broker': did you mean 'brokers'?*",
         "topic=['a']": "*did you mean 'topics'?*",
@@ -421,8 +420,7 @@ def test_topics_of_the_marker_have_configs(project: pytest.Pytester) -> None:
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
-def test_wrong_topic_of_the_marker_is_named(project: pytest.Pytester) -> None:
-    """No key of a topic is ignored."""
+def test_invalid_topic_in_the_marker_is_named_in_the_error(project: pytest.Pytester) -> None:
     said = {
         "topics={'a': {'partition': 3}}": "*has no key 'partition': use partitions, *",
         "topics={'a': {'config': 'compact'}}": "*must be {name: value}, not 'compact'",
@@ -432,7 +430,7 @@ def test_wrong_topic_of_the_marker_is_named(project: pytest.Pytester) -> None:
     check_markers(project, said)
 
 
-def test_exported_cluster_is_there_at_import_and_new_for_each_test(
+def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(
     project: pytest.Pytester,
 ) -> None:
     """The variables end with the run. A test without a fixture leaves nothing behind either."""
@@ -493,18 +491,16 @@ def test_exported_cluster_is_there_at_import_and_new_for_each_test(
         (["kafka_env=A={address}", "kafka_options=broker=1"], "*did you mean 'brokers'?"),
     ],
 )
-def test_wrong_setting_is_one_line(
+def test_invalid_ini_setting_gives_a_one_line_usage_error(
     project: pytest.Pytester, settings: list[str], message: str
 ) -> None:
-    """The run ends before any test, and leaves no cluster."""
     result = project.runpytest_inprocess(*(f"-o{each}" for each in settings))
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines([message])
     assert "minikafka" not in [thread.name for thread in threading.enumerate()]
 
 
-def test_fixtures_of_a_project_may_have_our_names(project: pytest.Pytester) -> None:
-    """The plugin leaves them alone, and the marker that belongs to them."""
+def test_project_can_override_the_plugin_fixtures(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
         import pytest
@@ -525,7 +521,7 @@ def test_fixtures_of_a_project_may_have_our_names(project: pytest.Pytester) -> N
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
-def test_plugin_uses_only_what_old_releases_have() -> None:
+def test_plugin_uses_no_api_that_old_pytest_and_pluggy_lack() -> None:
     """pluggy 1.0 has no `wrapper=True`, and pytest 6.2 has no stash: each run would end."""
     tree = ast.parse(inspect.getsource(pytest_plugin))
     nodes = list(ast.walk(tree))
@@ -534,8 +530,7 @@ def test_plugin_uses_only_what_old_releases_have() -> None:
     assert not used & {"StashKey", "stash"}
 
 
-def test_marker_asks_for_the_defaults_of_kafka(project: pytest.Pytester) -> None:
-    """`__consumer_offsets` then has 50 partitions."""
+def test_marker_can_select_apache_kafka_defaults(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
         import pytest
@@ -567,8 +562,9 @@ def test_exported_address_may_be_that_of_an_existing_cluster(project: pytest.Pyt
         project.runpytest_inprocess(*options).assert_outcomes(passed=1)
 
 
-def test_session_cluster_is_clean_if_it_is_asked_for_by_name(project: pytest.Pytester) -> None:
-    """By a test, by a doctest, and by a fixture of the module, whose changes stay."""
+def test_session_cluster_is_reset_when_requested_through_getfixturevalue(
+    project: pytest.Pytester,
+) -> None:
     project.makepyfile(
         """
         import pytest

@@ -25,8 +25,7 @@ WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]
 
 @pytest.mark.parametrize("parent_s", ["0", "600"])
 @pytest.mark.realtime
-def test_family_ends_as_a_whole(parent_s: str) -> None:
-    """Closing a family kills orphans and children in another process group too."""
+def test_closing_a_process_family_kills_all_descendants(parent_s: str) -> None:
     family = system.ProcessFamily()
     command = [sys.executable, "-c", STARTS, parent_s]
     with family.start(command, os.environ, stdout=subprocess.PIPE) as first:
@@ -94,7 +93,9 @@ def test_delete_command_deletes_in_the_shell(tmp_path: Path) -> None:
     assert [each.name for each in (tmp_path / "-x-0").iterdir()] == ["c.log"]
 
 
-def test_delete_command_of_windows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_windows_delete_command_uses_del_and_backslashes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """It has the form that cmd.exe and PowerShell share."""
     monkeypatch.setattr(system, "IS_WINDOWS", True)
     assert system.delete_command(["x-0/a", "x-0/b"]) == r"del .\x-0\a, .\x-0\b"
@@ -119,8 +120,7 @@ def test_windows_finds_a_program_as_its_shell_does(
     assert system.resolve_command(["./npm"], variables, str(tmp_path)) == ["./npm"]
 
 
-def test_file_has_one_lock(tmp_path: Path) -> None:
-    """It is free again after `close_locked`."""
+def test_file_lock_is_exclusive_until_closed(tmp_path: Path) -> None:
     for _ in range(2):
         lock = system.open_locked(tmp_path / "lock")
         assert lock is not None
@@ -153,7 +153,7 @@ def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:
 
 @pytest.mark.skipif(not system.IS_LINUX, reason="only Linux has the resource limit")
 @pytest.mark.realtime
-def test_detached_server_belongs_to_its_family_only() -> None:
+def test_detached_process_is_tracked_only_by_the_family_that_started_it() -> None:
     """Its parent has ended, it has a session of its own, and its variables are gone."""
     family, other = system.ProcessFamily(), system.ProcessFamily()
     command = ["sh", "-c", "env -i TITLE=server setsid sh -c 'echo $$; exec sleep 600' &"]

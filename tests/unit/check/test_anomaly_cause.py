@@ -67,7 +67,7 @@ def cause(
         ([RECEIVED, SENT, COMMITTED, STORED], of_process(), AnomalyCause.RESULT_VANISHED),
     ],
 )
-def test_cause_of_a_lost_record(
+def test_cause_of_a_loss_is_inferred_from_what_the_brokers_saw(
     steps: list[RunStep], usage: KafkaUsage, expected: AnomalyCause
 ) -> None:
     """The brokers do not see what the program works on when it commits."""
@@ -77,7 +77,9 @@ def test_cause_of_a_lost_record(
 @pytest.mark.parametrize(
     "steps", [[RECEIVED, SENT, COMMITTED, STORED], [RECEIVED, COMMITTED, SENT, STORED]]
 )
-def test_result_that_was_taken_for_a_copy(steps: list[RunStep]) -> None:
+def test_result_dropped_as_a_duplicate_is_blamed_on_renumbered_sequences(
+    steps: list[RunStep],
+) -> None:
     """The result of another record is where this one's was acknowledged."""
     outputs = {"order-2": [RESULT]}
     assert cause(steps, of_process(idempotent=True), outputs) is AnomalyCause.RENUMBERED
@@ -86,14 +88,16 @@ def test_result_that_was_taken_for_a_copy(steps: list[RunStep]) -> None:
 @pytest.mark.parametrize(
     ("idempotent", "expected"), [(False, AnomalyCause.RETRY), (True, AnomalyCause.RENUMBERED)]
 )
-def test_result_that_was_stored_twice(idempotent: bool, expected: AnomalyCause) -> None:
+def test_cause_of_a_duplicate_result_depends_on_idempotence(
+    idempotent: bool, expected: AnomalyCause
+) -> None:
     """An idempotent producer repeats a result only if it gives it another sequence number."""
     outputs = {"order-1": [RESULT, OTHER]}
     usage = of_process(idempotent=idempotent)
     assert cause([RECEIVED, SENT, STORED, COMMITTED], usage, outputs) is expected
 
 
-def test_cures_fit_the_results() -> None:
+def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
     """Kafka's transactions do not cover other effects."""
     assert len(cures_of(AnomalyCause.COMMIT_LATE, "", has_topics=True)) == 2
     assert cures_of(AnomalyCause.COMMIT_LATE, "", has_topics=False) == [
@@ -101,8 +105,7 @@ def test_cures_fit_the_results() -> None:
     ]
 
 
-def test_cures_fit_the_client() -> None:
-    """A library gets its own spelling of a setting, and the cure for its own trap."""
+def test_suggested_fix_is_specific_to_the_client_library() -> None:
     assert cures_of(AnomalyCause.RETRY, "aiokafka-0.12", has_topics=True) == [
         "set enable_idempotence=True"
     ]
@@ -121,7 +124,9 @@ def test_cures_fit_the_client() -> None:
         ("sarama", "set Consumer.Offsets.AutoCommit.Enable = false,"),
     ],
 )
-def test_cure_has_the_spelling_of_the_library(client: str, setting: str) -> None:
+def test_suggested_fix_uses_the_setting_name_of_the_client_library(
+    client: str, setting: str
+) -> None:
     """The name of confluent-kafka contains that of kafka-python."""
     assert setting in cures_of(AnomalyCause.COMMITTED_BY_TIMER, client, has_topics=True)[0]
 
@@ -139,8 +144,9 @@ def test_running_process_is_not_accused_of_an_early_commit() -> None:
     ("results", "expected"),
     [([RESULT], AnomalyCause.HIGHEST_OFFSET), ([], AnomalyCause.COMMITTED_BY_TIMER)],
 )
-def test_later_record_that_overtook(results: list[Position], expected: AnomalyCause) -> None:
-    """The last committed record was finished, although an earlier one was not."""
+def test_loss_behind_a_finished_later_record_is_blamed_on_committing_the_highest_offset(
+    results: list[Position], expected: AnomalyCause
+) -> None:
     later = ORDER._replace(offset=1)
     commit = COMMITTED._replace(position=ORDER._replace(offset=2))
     steps = [RECEIVED, RunStep(1, "received", ("order-2",), later), commit, KILLED]
@@ -156,6 +162,7 @@ def test_later_record_that_overtook(results: list[Position], expected: AnomalyCa
         (RunStep(2, "saved", ("order-1",)), AnomalyCause.SAVED_ONLY),
     ],
 )
-def test_cause_in_a_store(step: RunStep, expected: AnomalyCause) -> None:
-    """Neither a failed write nor a job that waits in the database is called an early commit."""
+def test_loss_in_an_external_store_is_not_blamed_on_an_early_commit(
+    step: RunStep, expected: AnomalyCause
+) -> None:
     assert cause([RECEIVED, step, COMMITTED], of_process(), {}) is expected

@@ -79,13 +79,14 @@ COMMITTED = ("committed", 1)
         ),
     ],
 )
-def test_cause_of_a_loss(given: list[tuple[StepKind, object]], cause: AnomalyCause) -> None:
-    """It follows from what came before the first commit behind the record."""
+def test_cause_of_a_loss_is_inferred_from_the_steps_before_the_commit(
+    given: list[tuple[StepKind, object]], cause: AnomalyCause
+) -> None:
     run = ApplicationRun(steps(*given), INPUTS, {"order-2": [RESULT]})
     assert causes(run) == [("lost", "order-1", cause)]
 
 
-def test_auto_commit_is_a_cause_of_its_own() -> None:
+def test_loss_after_an_automatic_commit_is_blamed_on_auto_commit() -> None:
     """The application cannot move a commit that it never requested."""
     given = steps(RECEIVED, COMMITTED)
     given[-1] = given[-1]._replace(automatic=True)
@@ -93,8 +94,7 @@ def test_auto_commit_is_a_cause_of_its_own() -> None:
     assert causes(run) == [("lost", "order-1", AnomalyCause.AUTO_COMMIT)]
 
 
-def test_last_commit_is_a_cause_of_its_own() -> None:
-    """SIGTERM or an error has ended the program, which then commits what it has not processed."""
+def test_loss_after_a_commit_during_shutdown_is_blamed_on_that_commit() -> None:
     given = steps(RECEIVED, ("signalled", None), COMMITTED, ("stopped", None))
     given[2] = given[2]._replace(ending=True)
     run = ApplicationRun(given, INPUTS, {"order-2": [RESULT]})
@@ -110,7 +110,7 @@ def test_last_commit_is_a_cause_of_its_own() -> None:
         assert causes(run) == [("lost", "order-1", cause)]
 
 
-def test_error_that_nobody_looked_at() -> None:
+def test_loss_is_blamed_on_an_unchecked_send_error() -> None:
     """It differs from an error that the application caught."""
     given = steps(RECEIVED, SENT, REFUSED, COMMITTED)
     run = ApplicationRun(given, INPUTS, {"order-2": [RESULT]}, unseen={1})
@@ -118,7 +118,7 @@ def test_error_that_nobody_looked_at() -> None:
 
 
 @pytest.mark.parametrize(("commits", "anomaly"), [([COMMITTED], "lost"), ([], "stuck")])
-def test_record_that_is_set_aside_is_lost_only_with_its_commit(
+def test_parked_record_counts_as_lost_only_once_it_is_committed(
     commits: list[tuple[StepKind, object]], anomaly: str
 ) -> None:
     """Otherwise the next process receives it again."""
@@ -152,7 +152,7 @@ def test_record_without_a_commit_is_stuck() -> None:
         ([RECEIVED, SENT, COMMITTED, ("sought", 0), RECEIVED, SENT], AnomalyCause.SOUGHT_BACK),
     ],
 )
-def test_cause_of_a_repetition(
+def test_cause_of_a_duplicate_is_inferred_from_the_steps_of_the_run(
     given: list[tuple[StepKind, object]], cause: AnomalyCause
 ) -> None:
     """Two results come from the producer, from the application or from a second delivery."""
@@ -191,16 +191,14 @@ def test_avoidable_repetition_is_not_blamed_on_a_kill(
     assert causes(run) == [("duplicated", "order-1", cause)]
 
 
-def test_application_that_ignores_copies_has_forgotten_a_record() -> None:
-    """Only a restart lets it process the record again."""
+def test_duplicate_after_a_restart_is_blamed_on_in_memory_deduplication() -> None:
     given = steps(RECEIVED, SENT, ("killed", None), ("resumed", 0), RECEIVED, SENT)
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
     run = ApplicationRun(given, INPUTS, outputs, usage=KafkaUsage(ignores_copies=True))
     assert causes(run) == [("duplicated", "order-1", AnomalyCause.FORGOTTEN)]
 
 
-def test_result_of_an_aborted_record() -> None:
-    """A record of an aborted transaction needs no result, and must not have one."""
+def test_result_of_an_aborted_record_is_reported_as_an_aborted_read() -> None:
     run = ApplicationRun(
         steps(RECEIVED, SENT), INPUTS, {"order-1": [RESULT]}, aborted=set(INPUTS)
     )
@@ -208,7 +206,7 @@ def test_result_of_an_aborted_record() -> None:
 
 
 @pytest.mark.parametrize(("numbers", "found"), [((1, 2), ["order-1"]), ((2, 1), [])])
-def test_results_in_another_order_than_they_were_sent(
+def test_results_stored_out_of_send_order_are_reported_as_reordered(
     numbers: tuple[int, int], found: list[str]
 ) -> None:
     """An application may itself send the later record's result first."""
@@ -234,7 +232,7 @@ def test_what_happens_without_faults_is_no_anomaly() -> None:
         ([("stopped", None), ("started", None), RECEIVED], AnomalyCause.TAKEN_FOR_DONE),
     ],
 )
-def test_only_the_process_that_met_a_failure_has_dropped_the_write(
+def test_dropped_write_is_blamed_only_on_the_process_that_saw_the_failure(
     restart: list[tuple[StepKind, object]], cause: AnomalyCause
 ) -> None:
     """A process that ends after the failure does the right thing, and its successor does not."""
@@ -255,7 +253,7 @@ def test_only_the_process_that_met_a_failure_has_dropped_the_write(
         ([("signalled", None), COMMITTED, ("killed", None)], False),
     ],
 )
-def test_timer_is_not_blamed_for_a_commit_that_may_be_that_of_close(
+def test_auto_commit_timer_is_not_blamed_for_a_possible_commit_on_close(
     given: list[tuple[StepKind, object]], is_timed: bool
 ) -> None:
     """A consumer with auto-commit also commits when an error or SIGTERM closes it."""

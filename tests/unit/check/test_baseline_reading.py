@@ -48,7 +48,7 @@ def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> N
     assert remark not in baseline(rows, rows, results="cat", compare="all").remarks
 
 
-def test_basis_says_how_few_records_have_a_result() -> None:
+def test_baseline_reports_how_many_records_have_a_result() -> None:
     """A filter drops some records in each run, and another record may have two results."""
     few = run([*list(INPUTS)[:5], "order-0"])
     found = baseline(few, few)
@@ -84,10 +84,9 @@ def test_basis_says_how_few_records_have_a_result() -> None:
         ([run(INPUTS)], {"ignore": ("time",)}, "no result has the field time"),
     ],
 )
-def test_program_that_cannot_be_checked(
+def test_uncheckable_program_is_refused_with_the_reason(
     runs: list[ObservedRun], options: dict[str, Any], message: str
 ) -> None:
-    """The error gives the reason, instead of a verdict that may be wrong."""
     with pytest.raises(CheckImpossible, match=message):
         baseline(*runs, **options)
 
@@ -122,7 +121,7 @@ def test_values_that_cannot_be_decoded_never_pass_as_checked() -> None:
         assert "bytes are not compared" in baseline(*runs, ignore=("bytes",)).remarks[0]
 
 
-def test_runs_that_disagree_on_many_records_give_no_basis() -> None:
+def test_baseline_runs_with_very_different_result_counts_are_refused() -> None:
     """Otherwise the check would judge only the records on which they agree."""
     with pytest.raises(CheckImpossible, match="different numbers of results, 50 and 30"):
         baseline(run(INPUTS), run(list(INPUTS)[:30]))

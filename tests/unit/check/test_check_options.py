@@ -30,7 +30,7 @@ def _project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path / "src")
 
 
-def test_table_gives_the_options(tmp_path: Path) -> None:
+def test_options_are_read_from_a_pyproject_table(tmp_path: Path) -> None:
     """Its folder is that of the file, and a given option replaces its own."""
     options = read_options("shop", {"runs": 2, "topic": None})
     assert (options.program, options.topics) == (("python", "my app.py"), {"orders": 2})
@@ -61,15 +61,15 @@ def test_table_gives_the_options(tmp_path: Path) -> None:
         ("shop", {"junit": "missing/a.xml"}, "cannot write"),
     ],
 )
-def test_wrong_option(name: str | None, given: dict[str, Any], message: str) -> None:
-    """It gets one line."""
+def test_invalid_option_gives_a_one_line_error(
+    name: str | None, given: dict[str, Any], message: str
+) -> None:
     with pytest.raises(CheckImpossible, match=message) as caught:
         read_options(name, given)
     assert "\n" not in str(caught.value)
 
 
-def test_command_that_repeats_a_run() -> None:
-    """It is quoted for the shell, and leaves out what the table has."""
+def test_replay_command_is_shell_quoted_and_omits_pyproject_options() -> None:
     assert (
         read_options("shop", {"records": 9}).again(3)
         == "minikafka check shop --records 9 --seed 3"
@@ -94,13 +94,11 @@ def test_command_that_repeats_a_run() -> None:
     ],
 )
 def test_wrong_sink_or_request_is_refused(given: dict[str, object], complaint: str) -> None:
-    """The error shows the right form."""
     with pytest.raises(ValueError, match=complaint):
         read_options(None, {"program": ["worker"], **given})
 
 
 @pytest.mark.parametrize("name", ["power", "power-loss", "Power_Loss"])
-def test_power_loss_has_the_name_of_its_crash_mode(name: str) -> None:
-    """The released name selects the same fault."""
+def test_power_loss_is_an_alias_of_the_power_fault(name: str) -> None:
     assert read_options("shop", {"fault": name}).faults == ["power"]
     assert "power" not in read_options("shop", {"skip_fault": [name]}).faults

@@ -15,14 +15,12 @@ CODE = "print(f'{host}')"
 REMARK = "the placeholder {host} was replaced in the program's inline code"
 
 
-def test_other_braces_are_accepted() -> None:
-    """Neither an unknown name nor an escaped `{http}` needs an option."""
+def test_braces_that_are_not_placeholders_are_accepted() -> None:
     program = ["worker", "--format", "{value}", "--to={adress}", "{{http}}"]
     assert list(read_options(None, {"program": program}).program) == program
 
 
-def test_verdict_has_the_remark() -> None:
-    """The remarks of the runs follow it."""
+def test_verdict_remarks_on_a_placeholder_replaced_in_inline_code() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", CODE]})
 
     def drive(work):
@@ -35,8 +33,7 @@ def test_verdict_has_the_remark() -> None:
 
 
 @pytest.mark.slow
-def test_program_that_the_replacement_breaks_gets_the_remark() -> None:
-    """The replacement is the likely cause, so the remark follows the program's output."""
+def test_error_mentions_the_replaced_placeholder_that_broke_the_program() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", "hosts = {host}"]})
     with pytest.raises(CheckImpossible) as caught:
         verdict_for(options)

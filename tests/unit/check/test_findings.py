@@ -1,4 +1,4 @@
-"""What many runs have shown is merged by its cause, and told once."""
+"""Findings from many runs are merged by cause and reported once."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_text_names_cause_cures_and_the_command_that_repeats_the_run() -> None:
 
 
 @pytest.mark.parametrize("name", AnomalyCause.__members__)
-def test_cause_is_a_sentence_for_users_and_a_member_for_the_check(name: str) -> None:
+def test_cause_prints_as_a_sentence_and_round_trips_through_json(name: str) -> None:
     """A worker sends its findings as JSON. Two causes with one sentence would be one member."""
     cause = AnomalyCause[name]
     finding = Finding("lost", "order-1", 0, [], cause, cause.cures)

@@ -31,8 +31,9 @@ def records(**given: Any) -> list[InputRecord]:
         ("", ()),
     ],
 )
-def test_names_in_a_text(text: str, names: tuple[str, ...]) -> None:
-    """A name is found once, as a whole word, in any letter case."""
+def test_record_ids_are_matched_as_whole_words_in_any_case(
+    text: str, names: tuple[str, ...]
+) -> None:
     assert record_names(["orders", "payments"], text) == names
 
 
@@ -61,8 +62,8 @@ def test_each_topic_has_its_template() -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
-def test_file_has_a_value_in_each_line(tmp_path: Path, encoding: str) -> None:
-    """A byte-order mark and CRLF are no part of it, and it is no template."""
+def test_input_file_gives_one_value_per_line(tmp_path: Path, encoding: str) -> None:
+    """The byte-order mark and CRLF are removed, and placeholders are not expanded."""
     (tmp_path / "in").write_bytes("café\r\n\r\n{id}\r\n".encode(encoding))
     assert [each.value for each in records(folder=tmp_path, input="@in")] == [
         "café".encode(),
@@ -73,15 +74,15 @@ def test_file_has_a_value_in_each_line(tmp_path: Path, encoding: str) -> None:
 @pytest.mark.parametrize(
     ("data", "message"), [(b"\n", "no records"), (b"a\n\xe9", "line 2 .* not UTF-8")]
 )
-def test_wrong_file(tmp_path: Path, data: bytes, message: str) -> None:
-    """The error says what is wrong."""
+def test_empty_or_non_utf8_input_file_is_refused(
+    tmp_path: Path, data: bytes, message: str
+) -> None:
     (tmp_path / "in").write_bytes(data)
     with pytest.raises(CheckImpossible, match=message):
         records(folder=tmp_path, input="@in")
 
 
-def test_consumed_record_is_kept_whole(tmp_path: Path) -> None:
-    """A line of `consume --format json` gives topic, key, binary value, headers and time."""
+def test_json_output_of_consume_is_read_with_all_record_fields(tmp_path: Path) -> None:
     line = {
         "topic": "orders",
         "partition": 4,
@@ -97,8 +98,7 @@ def test_consumed_record_is_kept_whole(tmp_path: Path) -> None:
     ]
 
 
-def test_uuid_belongs_to_its_record() -> None:
-    """It is the same in each run, and a service that validates UUIDs accepts it."""
+def test_uuid_placeholder_is_valid_unique_and_stable_across_runs() -> None:
     one, other = (
         input_of(CheckOptions(), [InputSource(None, "{uuid}")], {"orders": 1}).records
         for _ in range(2)
@@ -127,7 +127,9 @@ def test_uuid_belongs_to_its_record() -> None:
         ("a\rb\r", ["a", "b"]),
     ],
 )
-def test_values_keep_their_text(tmp_path: Path, text: str, values: list[str]) -> None:
+def test_input_values_keep_their_exact_text(
+    tmp_path: Path, text: str, values: list[str]
+) -> None:
     """Only the layout of a JSON document changes, and a line need not be JSON."""
     (tmp_path / "in").write_bytes(text.encode())
     found = records(folder=tmp_path, input="@in")
@@ -166,8 +168,7 @@ def test_damaged_input_is_refused(tmp_path: Path, text: str, message: str) -> No
     ],
     ids=["rpk", "kcat"],
 )
-def test_dumps_of_other_tools_are_records(tmp_path: Path, fields: str) -> None:
-    """Each has its own names for the value, the headers and the time."""
+def test_rpk_and_kcat_dumps_are_read_as_records(tmp_path: Path, fields: str) -> None:
     (tmp_path / "in").write_text(f"{{{PLACE}, {fields}}}\n" * 2)
     first, _ = records(folder=tmp_path, input="@in")
     assert first == InputRecord("order-1", "orders", 1, None, b'{"a": 1.10}', (("h", b"x"),), 5)

@@ -45,14 +45,14 @@ async def encoded(folder: Path, schema: str, template: str) -> bytes:
 
 
 @pytest.mark.parametrize("template", ['{"id": "{id}"}', '{"id": {"string": "{id}"}}'])
-async def test_avro(tmp_path: Path, template: str) -> None:
+async def test_input_is_encoded_with_an_avro_schema(tmp_path: Path, template: str) -> None:
     """A union is written plainly, or with the name of its branch."""
     data = io.BytesIO(await encoded(tmp_path, "order.avsc", template))
     reader = avro.io.DatumReader(avro.schema.parse(AVRO))
     assert reader.read(avro.io.BinaryDecoder(data)) == {"id": "order-1"}
 
 
-async def test_protobuf(tmp_path: Path) -> None:
+async def test_input_is_encoded_with_a_protobuf_schema(tmp_path: Path) -> None:
     """The value names its message, which can use one of an imported file."""
     assert await encoded(tmp_path, "order.proto", '{"id": "{id}"}') == b"\0\n\x07order-1"
     data = await encoded(tmp_path, "order.proto:Order", '{"id": "{id}", "price": {"cents": 7}}')
@@ -64,8 +64,7 @@ async def test_protobuf(tmp_path: Path) -> None:
     ]
 
 
-async def test_json_schema(tmp_path: Path) -> None:
-    """The value stays JSON."""
+async def test_input_is_encoded_with_a_json_schema(tmp_path: Path) -> None:
     assert json.loads(await encoded(tmp_path, "order.json", '{"id": {n}}')) == {"id": 1}
 
 
@@ -79,7 +78,8 @@ async def test_json_schema(tmp_path: Path) -> None:
         ("order.proto:Bill", "{}", "its messages: Note, Order"),
     ],
 )
-async def test_wrong_input(tmp_path: Path, schema: str, template: str, message: str) -> None:
-    """It is refused before the first run."""
+async def test_input_that_does_not_match_its_schema_is_refused(
+    tmp_path: Path, schema: str, template: str, message: str
+) -> None:
     with pytest.raises(CheckImpossible, match=message):
         await encoded(tmp_path, schema, template)

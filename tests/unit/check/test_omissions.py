@@ -140,7 +140,7 @@ def test_episodes_share_a_run_only_if_each_result_has_one_id(ids):
     assert can_share_runs(baseline_for(["price"], ids), first) == (ids == "each")
 
 
-def test_further_records_end_at_the_first_one_on_which_the_runs_disagree():
+def test_baseline_is_extended_only_up_to_the_first_record_on_which_runs_disagree():
     longer = range(1, 15)
     rows = rows_of(["price"], "each", longer, 0)
     runs = [observed(rows, longer), observed(rows[:11] + rows[12:], longer)]
@@ -148,6 +148,6 @@ def test_further_records_end_at_the_first_one_on_which_the_runs_disagree():
     assert list(baseline.counts) == list(runs[0].inputs)[:11]
 
 
-def test_reference_explains_each_rule():
+def test_reference_documents_each_reason_for_ignoring_a_field():
     text = (ROOT / "docs" / "reference-check.md").read_text("utf-8")
     assert [rule for rule in REASONS if f"`{rule}`" not in text] == []

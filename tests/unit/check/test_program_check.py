@@ -39,7 +39,7 @@ def check_after(
     return check
 
 
-def test_fault_that_met_nothing_is_not_covered() -> None:
+def test_fault_that_never_triggered_is_reported_as_not_covered() -> None:
     """The verdict has the reason that the run saw. Without any fault there is no pass."""
     check = check_after(PlayedEpisode("lose-response", 0, not_covered="it never wrote"))
     verdict = check.verdict_so_far()
@@ -50,7 +50,7 @@ def test_fault_that_met_nothing_is_not_covered() -> None:
         check._final_verdict()
 
 
-def test_service_with_unknown_clients_is_not_accused() -> None:
+def test_missing_results_of_untracked_requests_give_no_verdict() -> None:
     """The requests behind its missing results may never have been accepted."""
     run = PlayedEpisode("lose-response", 0, faults=["a kill"])
     assert len(check_after(run, MISSING)._final_verdict().findings) == 1

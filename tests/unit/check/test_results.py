@@ -15,7 +15,7 @@ from minikafka.harness.registry_client import RegistryClient
 from minikafka.schema_registry.record_encoding import add_schema_id
 
 
-async def test_errors_are_no_results() -> None:
+async def test_logged_errors_do_not_count_as_results() -> None:
     """Error lines and their details are skipped, unless the error word comes from the input."""
     log = LogResults(LOGS["stdout"], [b"level FATAL"])
     for line in ("Traceback:", "  save(order-1)", "KeyError: order-1", "", "FATAL order-2"):
@@ -33,8 +33,9 @@ async def test_errors_are_no_results() -> None:
         ("out", "level=error", False),
     ],
 )
-def test_dead_letters(topic: str, headers: str, is_dead: bool) -> None:
-    """The name of the topic or of a header marks them."""
+def test_dead_letters_are_recognized_by_topic_or_header_name(
+    topic: str, headers: str, is_dead: bool
+) -> None:
     assert AppResult(Position(topic, 0, 0), None, "", headers).looks_rejected == is_dead
 
 
@@ -48,8 +49,7 @@ def test_dead_letters(topic: str, headers: str, is_dead: bool) -> None:
         (b"\n\x07order-1\x10\x05", '{"1": "order-1", "2": 5}'),
     ],
 )
-async def test_value_becomes_text(value: object, text: str) -> None:
-    """Values are rendered as text, including objects, binary numbers and Protobuf messages."""
+async def test_record_value_is_rendered_as_text(value: object, text: str) -> None:
     record = SimpleNamespace(key=b"k", value=value, headers=[("h", b"1")])
     result = await ResultDecoder().result(Position("out", 0, 0), record)
     assert (result.key, result.value, result.headers) == ("k", text, "h=1")

@@ -47,16 +47,16 @@ def judged(
     ("totals", "steps", "cause"),
     [("1212", KILLED, "STATE_LOST"), ("12345", [RECEIVED[0], *KILLED], "COUNTED_TWICE")],
 )
-def test_wrong_last_total(totals: str, steps: list[RunStep], cause: str) -> None:
-    """It is too low after a loss of state, and too high after a repeat."""
+def test_wrong_final_total_is_blamed_on_lost_state_or_double_counting(
+    totals: str, steps: list[RunStep], cause: str
+) -> None:
     calm = run("1234", [*RECEIVED, COMMITTED])
     assert judged(run(totals, steps), calm, calm, compare="last") == [
         ("different", "shop", cause)
     ]
 
 
-def test_wrong_total_with_ids() -> None:
-    """Each record has its result, and the total depends on their order, but not at the end."""
+def test_running_total_may_differ_in_order_but_not_in_its_final_value() -> None:
 
     def totals(order: str, values: str) -> ObservedRun:
         pairs = zip(order, values, strict=True)
@@ -67,14 +67,14 @@ def test_wrong_total_with_ids() -> None:
     assert judged(totals("0123", "2424"), *calm) == [("different", "order-3", "STATE_LOST")]
 
 
-def test_loss_without_ids_is_named_by_its_owner() -> None:
+def test_lost_result_without_an_id_is_traced_to_its_input_record() -> None:
     """A run that got one record at a time shows which result belongs to it."""
     calm = run("abcd", [*RECEIVED, COMMITTED])
     calm.owners = list(zip(INPUTS, calm.results, strict=True))
     assert judged(run("abd", KILLED), calm, calm) == [("lost", "order-2", "HIGHEST_OFFSET")]
 
 
-def test_record_that_latest_skips_is_lost_and_not_stuck() -> None:
+def test_record_skipped_by_offset_reset_latest_is_lost_instead_of_stuck() -> None:
     """Without a committed offset, the next process begins behind it."""
     steps = [
         *RECEIVED[:3],
@@ -97,8 +97,9 @@ def test_record_that_latest_skips_is_lost_and_not_stuck() -> None:
         ("OUT_OF_ORDER_SEQUENCE_NUMBER", False, "SEQUENCE_GAP"),
     ],
 )
-def test_client_library_as_the_cause(error: str, transactional: bool, cause: str) -> None:
-    """The application is not blamed for what its client does after a refusal."""
+def test_loss_caused_by_the_client_library_is_not_blamed_on_the_application(
+    error: str, transactional: bool, cause: str
+) -> None:
     calm = run(INPUTS, KILLED)
     calm.usage.transactional = transactional
     steps = [
@@ -168,15 +169,13 @@ def test_usual_dead_letters_and_repeats_hide_no_wrong_value() -> None:
     assert ("different", "order-2", "STATE_LOST") in findings
 
 
-def test_run_waits_for_the_records_that_are_not_set_aside() -> None:
-    """A dead letter ends the wait for its own record only."""
+def test_run_waits_only_for_records_without_a_result_or_a_dead_letter() -> None:
     options = CheckOptions(program=("worker",), dead_letters=("dlq",))
     baseline = baseline_of(options, ["orders"], [in_topics(invoices="0123")])
     assert baseline.lacking(in_topics(invoices="01", dlq="2").results, INPUTS) == ["order-3"]
 
 
-def test_record_needs_all_its_results() -> None:
-    """Without faults, it has two."""
+def test_record_with_only_some_of_its_results_is_lost() -> None:
     findings = judged(in_topics(invoices="0011223"), in_topics(invoices="00112233"))
     assert [finding[:2] for finding in findings] == [("lost", "order-3")]
 

@@ -42,7 +42,7 @@ def test_finding_has_the_time_of_its_fatal_step(name: str, kind: str | None) -> 
     assert kind in kinds if kind else finding.fatal_s is None
 
 
-def test_only_some_records_can_take_a_detour() -> None:
+def test_record_counts_as_detoured_only_if_others_bypass_the_retry_topic() -> None:
     """If all records go through a second topic, every fault meets the consumer of that topic."""
     calm, _ = recorded_runs("retry-topic")
     assert not baseline_of(options_of("retry-topic"), ["orders"], [calm]).detours
@@ -125,7 +125,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
         ("a|10 starts|1", "a|10 starts|1", "a|10 starts|2", None),
     ],
 )
-def test_total_without_an_id_must_be_as_without_faults(
+def test_total_without_an_id_must_match_the_baseline(
     place: str, first: str, second: str, faulty: str, cause: str | None
 ) -> None:
     """Each record has its one result, so only the total shows that it was processed twice."""
@@ -144,8 +144,7 @@ def test_options_leave_a_total_without_an_id_out(options: dict[str, Any]) -> Non
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11", **options)
 
 
-def test_spare_records_excuse_a_total_without_an_id() -> None:
-    """The run has more input than the runs without faults."""
+def test_total_without_an_id_may_differ_if_the_run_has_extra_input() -> None:
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11 order-11")
 
 

@@ -6,8 +6,7 @@ from minikafka.check.application_run import Position, RunStep
 from minikafka.check.step_recorder import StepRecorder
 
 
-def test_commit_of_a_dead_process_comes_before_its_end() -> None:
-    """The next process reads an offset whose commit nobody heard of."""
+def test_in_flight_commit_of_a_killed_process_is_recorded_before_the_kill() -> None:
     recorder = StepRecorder(lambda: 1.0, ["orders"])
     recorder.add("received", position=Position("orders", 0, 4))
     recorder.committing += 1

@@ -5,8 +5,7 @@ from __future__ import annotations
 from minikafka.check.step_recorder import StepRecorder
 
 
-def test_fault_comes_once_after_its_step() -> None:
-    """Before the program can react to that step."""
+def test_fault_fires_once_right_after_its_trigger_step() -> None:
     steps = StepRecorder(lambda: 0.0, ["orders"])
     seen: list[int] = []
     with steps.at_step("sent", lambda: seen.append(len(steps.steps)), 2) as has_fired:

@@ -20,8 +20,7 @@ def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
     return verdict_of(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
 
 
-def test_basis_is_first_and_coverage_is_last() -> None:
-    """The basis and the coverage frame the verdict, so a reader can judge `nothing lost`."""
+def test_verdict_starts_with_the_baseline_and_ends_with_the_coverage() -> None:
     assert verdict().text().splitlines() == [
         "The basis",
         "2 runs in 0 s: nothing lost, nothing repeated",
@@ -49,8 +48,7 @@ def test_at_least_once_accepts_repeats_and_says_so(anomaly: str, cause: AnomalyC
 
 
 @pytest.mark.parametrize("anomaly", ["lost", "different", "reordered", "aborted-read", "stuck"])
-def test_at_least_once_accepts_nothing_else(anomaly: str) -> None:
-    """A repeat does not explain these findings."""
+def test_at_least_once_accepts_no_anomaly_other_than_duplicates(anomaly: str) -> None:
     finding = Finding(anomaly, "order-1", 0, [], AnomalyCause.STATE_LOST, [])
     assert len(verdict(finding, at_least_once=True).findings) == 1
 
@@ -64,7 +62,7 @@ def test_output_of_a_finding_is_masked_and_not_in_the_json() -> None:
 
 
 @pytest.mark.parametrize(("anomaly", "kind"), [("duplicated", "repeated"), ("lost", "lost")])
-def test_json_names_a_finding_as_bench_does(anomaly: str, kind: str) -> None:
+def test_finding_json_uses_the_same_kind_names_as_bench(anomaly: str, kind: str) -> None:
     """The released key keeps its value."""
     fields = Finding(anomaly, "order-1", 0, [], "why", []).as_dict()
     assert (fields["kind"], fields["anomaly"]) == (kind, anomaly)

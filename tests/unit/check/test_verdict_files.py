@@ -32,8 +32,7 @@ def suite_in(folder: Path) -> Element:
     return suite
 
 
-def test_text_of_users_stays_text(tmp_path: Path) -> None:
-    """Each fault is a test, which fails if one of its runs has a finding."""
+def test_markup_in_user_text_is_escaped_in_junit_and_html_reports(tmp_path: Path) -> None:
     options = options_in(tmp_path)
     finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
     runs = [JudgedRun(0, ["a kill"], [finding]), JudgedRun(1, ["SIGTERM"], [])]

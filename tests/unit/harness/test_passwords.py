@@ -62,7 +62,7 @@ def test_files_leave_out_a_value_that_is_not_known_to_be_harmless(option, value,
         assert all(pair in text for pair in ("ANYTHING=***", *pairs[1:]))
 
 
-def test_other_text_stays() -> None:
+def test_masking_leaves_text_that_is_not_a_password() -> None:
     """A short password is removed only where its form shows it, and a variable is no password."""
     mask = password_mask(["URL=postgresql://app:app@db", "PASSWORD=hunter22"])
     assert (
@@ -85,8 +85,7 @@ def test_other_text_stays() -> None:
         'crash = "curl -u ann:pw1 http://localhost/{broker}"',
     ],
 )
-def test_file_of_an_experiment_loses_its_passwords(line):
-    """Even a short password is masked, and the next line is left unchanged."""
+def test_passwords_in_an_experiment_file_are_masked(line):
     masked = password_mask(())(f'{line}\ntopic = "orders"\n')
     assert "pw1" not in masked
     assert masked.endswith('\ntopic = "orders"\n')

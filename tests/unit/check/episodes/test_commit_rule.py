@@ -31,7 +31,7 @@ def run():
     return run
 
 
-async def test_committed_record_without_a_result_breaks_the_rule(run):
+async def test_committed_record_without_a_result_is_flagged(run):
     assert run.rule.suspects() == ["order-0"]
     assert await run.rule.is_broken()
 

@@ -98,7 +98,7 @@ def test_later_refusal_at_a_topic_outlasts_retries():
     assert [faults.episode_of(seed).fate for seed in (0, 1)] == ["error", "outage"]
 
 
-def test_fault_fits_the_program() -> None:
+def test_faults_that_cannot_affect_the_program_are_left_out() -> None:
     """Without output topics no produce request can fail, and without commits none can come."""
     faults = choice(LOGS["stdout"], commits=0)
     assert FAULTS.keys() - names(faults) == STORE_FAULTS | {
@@ -114,7 +114,7 @@ def test_fault_fits_the_program() -> None:
     assert "did not commit" in faults.left_out["a kill after a commit"]
 
 
-def test_seeds_take_the_sinks_in_turn() -> None:
+def test_consecutive_seeds_rotate_through_the_output_topics() -> None:
     """A topic that the program reads back is a sink, too."""
     faults = choice("paid", "failed", fault=("refuse",), written=["retry"], fetched=["retry"])
     plans = [faults.episode_of(seed) for seed in range(4)]
@@ -165,7 +165,7 @@ def test_disk_is_lost_only_if_the_program_can_restore_it() -> None:
     assert names(choice("invoices", keeps_files=True, fault=("lost-disk",))) == {"lost-disk"}
 
 
-def test_bad_input_must_be_survived_only_on_request() -> None:
+def test_program_must_survive_bad_input_only_if_that_fault_is_requested() -> None:
     """Otherwise it gives a remark."""
     assert choice("invoices").must_survive(Episode("kill"))
     for name in ("bad-record", "abort-input"):

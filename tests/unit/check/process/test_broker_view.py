@@ -91,7 +91,7 @@ def test_errors_are_refusals_unless_producers_retry_them() -> None:
     assert kinds(steps) == ["sent", "fault", "refused"]
 
 
-def test_request_of_a_dead_process_comes_before_its_end() -> None:
+def test_late_request_of_a_killed_process_is_recorded_before_the_kill() -> None:
     """The broker may read it from the socket after the kill."""
     steps, view = fresh()
     steps.add("received", position=Position("orders", 0, 0))
@@ -119,7 +119,7 @@ def test_offsets_of_a_transaction_count_when_it_is_committed() -> None:
     assert steps.committed == {("orders", 0): 1}
 
 
-def test_program_that_retries_a_record_is_at_work() -> None:
+def test_redelivery_counts_as_activity_only_while_retries_are_awaited() -> None:
     """It may wait for a lock. A record that cannot be parsed is not awaited."""
     steps, view = fresh()
     for _ in range(DELIVERIES_MAX + 1):

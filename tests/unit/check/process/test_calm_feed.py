@@ -11,6 +11,8 @@ from minikafka.check.process.calm_feed import is_far
     ("commit_s", "is_timer"),
     [(1.01, False), (2.0, True), (2.9, False), (3.5, False), (4.1, False), (6.0, True)],
 )
-def test_commit_of_a_timer_is_far_from_the_work(commit_s: float, is_timer: bool) -> None:
+def test_commit_far_in_time_from_any_processing_is_attributed_to_a_timer(
+    commit_s: float, is_timer: bool
+) -> None:
     """The record came at 1 s, and its result appeared between two readings at 3 s and 4 s."""
     assert is_far(commit_s, [(1.0, 1.0), (3.0, 4.0)]) == is_timer

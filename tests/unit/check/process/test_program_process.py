@@ -29,7 +29,7 @@ def runs(process: psutil.Process) -> bool:
     not (shutil.which("setsid") and shutil.which("timeout")), reason="needs setsid and timeout"
 )
 @pytest.mark.parametrize("ending", ["wait", "exit"])
-async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
+async def test_kill_ends_the_whole_process_tree(tmp_path: Path, ending: str) -> None:
     """The kill reaches orphans and children in another session or process group."""
     lines: asyncio.Queue[str] = asyncio.Queue()
     command = f"setsid {CHILD} & timeout 600 {CHILD} & {CHILD} & (setsid {CHILD} &); {ending}"
@@ -49,7 +49,6 @@ async def test_whole_tree_ends(tmp_path: Path, ending: str) -> None:
     assert tree.exit_code is not None
 
 
-async def test_program_that_does_not_exist(tmp_path: Path) -> None:
-    """The error names it."""
+async def test_missing_program_is_named_in_the_error(tmp_path: Path) -> None:
     with pytest.raises(CheckImpossible, match=r"cannot start \./missing"):
         await ProcessTree(["./missing"], {}, str(tmp_path)).start()

@@ -109,7 +109,7 @@ async def test_only_the_response_to_a_stored_write_is_lost(store: Store) -> None
     assert store.rows == [b"begin", b"commit", b"next"]
 
 
-async def test_fault_begins_at_a_record(store: Store) -> None:
+async def test_fault_starts_at_the_first_write_that_contains_a_record(store: Store) -> None:
     """A health check does not use it up, if the ids of records can be seen in the data."""
     store.relay.names_record = lambda data: b"order" in data
     await store.write(b"order-1")

@@ -53,7 +53,7 @@ def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
     assert run.lacking() == []
 
 
-def test_record_is_lost_when_its_process_has_ended() -> None:
+def test_wait_for_a_missing_result_is_shortened_once_the_next_process_commits_past_it() -> None:
     """Until the next process reads on behind it, the result may still come."""
     steps, view, run = progress("order-2")
     run.canaries = ["order-2"]

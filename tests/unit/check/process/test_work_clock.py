@@ -24,7 +24,9 @@ def clock_after(seconds: int, *, poll_s: float, waiting: float) -> WorkClock:
     ("poll_s", "waiting", "expected_s"),
     [(1 / 32, 0.0, 10.0), (1 / 32, 0.5, 5.0), (1 / 32, 1.0, 2.0), (0.25, 0.0, 4.0)],
 )
-def test_delays_do_not_count(poll_s: float, waiting: float, expected_s: float) -> None:
+def test_clock_excludes_time_spent_waiting_for_a_processor(
+    poll_s: float, waiting: float, expected_s: float
+) -> None:
     """Either the program or the check is delayed. The clock never stops entirely."""
     clock = clock_after(10, poll_s=poll_s, waiting=waiting)
     assert clock.now() == pytest.approx(expected_s)
@@ -32,6 +34,5 @@ def test_delays_do_not_count(poll_s: float, waiting: float, expected_s: float) -
 
 
 @pytest.mark.skipif(not system.IS_LINUX, reason="only Linux reports these waits")
-def test_waits_of_real_threads_are_read() -> None:
-    """A process that has ended has none."""
+def test_scheduler_wait_times_are_read_for_live_processes() -> None:
     assert str(os.getpid()) in system.processor_waits([2**22 + 1, os.getpid()])

@@ -17,11 +17,9 @@ from minikafka.check.simulated.application_loading import load_application
     ],
 )
 def test_wrong_application_is_refused(application: str, complaint: str) -> None:
-    """The message names what is wrong."""
     with pytest.raises(ValueError, match=complaint):
         load_application(application)
 
 
 def test_async_function_is_accepted() -> None:
-    """It need not be called `main`."""
     assert load_application("asyncio:sleep").__name__ == "sleep"

@@ -23,8 +23,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 @pytest.mark.usefixtures("project")
-def test_modules_of_the_project_are_new() -> None:
-    """Libraries stay as they are."""
+def test_project_modules_are_reimported_but_libraries_are_not() -> None:
     worker = sys.modules["shop_worker"]
     worker.shop_memory.seen.add("order-1")
     again = fresh_module("shop_worker")

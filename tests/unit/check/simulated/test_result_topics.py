@@ -11,7 +11,7 @@ from minikafka.check.simulated.result_topics import (
 )
 
 
-def test_only_settings_that_matter_are_kept() -> None:
+def test_only_durability_settings_are_kept() -> None:
     """Brokers call the replication factor a default."""
     configs = {
         "default.replication.factor": "1",
@@ -24,8 +24,7 @@ def test_only_settings_that_matter_are_kept() -> None:
     }
 
 
-def test_settings_of_a_created_topic() -> None:
-    """The broker's default says nothing; an assignment has a replication factor."""
+def test_durability_settings_are_read_from_a_new_topic() -> None:
     assert created_settings(NewTopic("a", 1, 3)) == {"replication.factor": "3"}
     assert created_settings(NewTopic("a", -1, -1, {0: [1, 2]})) == {"replication.factor": "2"}
     unclean = {"unclean.leader.election.enable": "True"}
@@ -35,7 +34,7 @@ def test_settings_of_a_created_topic() -> None:
     }
 
 
-def test_topic_fits_one_broker() -> None:
+def test_replicated_topic_is_scaled_down_to_a_single_broker() -> None:
     """Most simulated clusters have only one, which could never have two replicas in sync."""
     topic = NewTopic("a", -1, -1, {0: [1, 2, 3], 1: [2, 3, 1]}, {"min.insync.replicas": "2"})
     fitted = fitted_topic(topic, 1)

@@ -25,8 +25,7 @@ CLUSTER = [
 ]
 
 
-def test_result_is_lost_with_its_leader() -> None:
-    """Other brokers and later elections are no part of the story."""
+def test_story_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -> None:
     committed = RunStep(2.1, "committed")
     steps = with_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
     assert steps[:2] == [ACKNOWLEDGED, committed]
@@ -74,10 +73,9 @@ def acknowledged(acks: str) -> ClusterStep:
         ),
     ],
 )  # fmt: skip
-def test_cause_follows_from_the_settings(
+def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
     acks: str, elections: list[ClusterStep], in_sync_min: int, cause: AnomalyCause
 ) -> None:
-    """Each has another cure."""
     steps = sorted([*elections, acknowledged(acks)])
     found = why_vanished(
         ApplicationRun([ACKNOWLEDGED], {}, {}), steps, {"invoices": in_sync_min}
