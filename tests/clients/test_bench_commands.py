@@ -56,7 +56,9 @@ def test_consumer_that_commits_each_record_waits_for_a_coordinator(tmp_path: Pat
 
 
 @pytest.mark.long
-def test_protocol_decides_how_many_partitions_stand_still(tmp_path: Path) -> None:
+def test_eager_rebalance_pauses_more_partitions_than_the_consumer_protocol(
+    tmp_path: Path,
+) -> None:
     """A third member gets two of six partitions."""
     pytest.importorskip("confluent_kafka")
     found = rows(tmp_path, "rebalance", "--protocol=eager,consumer")
@@ -64,8 +66,7 @@ def test_protocol_decides_how_many_partitions_stand_still(tmp_path: Path) -> Non
     assert [row["figures"]["partitions that stood still"] for row in found] == ["6", "2"]
 
 
-def test_crash_repeats_what_lies_between_two_commits(tmp_path: Path) -> None:
-    """The repeated records are those that the consumer had processed since its last commit."""
+def test_consumer_crash_repeats_the_records_since_the_last_commit(tmp_path: Path) -> None:
     small = ("--crashes=1", "--records=100", "--seconds=0.3", "--rate=20")
     each, rare = rows(
         tmp_path, "commit-frequency", "--virtual", "--commit=each,every-40", *small
@@ -78,8 +79,9 @@ def test_crash_repeats_what_lies_between_two_commits(tmp_path: Path) -> None:
 
 
 @pytest.mark.nightly
-def test_crash_of_another_client_repeats_at_most_the_record_in_hand(tmp_path: Path) -> None:
-    """The consumer commits after each record."""
+def test_confluent_consumer_that_commits_each_record_repeats_at_most_one_after_a_crash(
+    tmp_path: Path,
+) -> None:
     small = ("--crashes=1", "--records=1500", "--seconds=0.3", "--client=confluent-kafka")
     (each,) = rows(tmp_path, "commit-frequency", "--commit=each", *small)
     assert each["figures"]["repeated at most"] in ("0", "1")
@@ -94,9 +96,8 @@ def test_crash_of_another_client_repeats_at_most_the_record_in_hand(tmp_path: Pa
         (["rolling-restart", "--acks=2"], "--acks must be one of 0, 1, all"),
     ],
 )
-def test_wrong_options_are_named(
+def test_invalid_bench_option_is_named_in_the_error(
     options: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Before anything starts."""
     assert main(["bench", *options]) == 2
     assert message in capsys.readouterr().err

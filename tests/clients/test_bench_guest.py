@@ -165,7 +165,7 @@ def cases():
 
 
 @pytest.mark.parametrize(("phase", "name"), list(cases()))
-def test_cluster_ends_as_it_began_or_the_output_names_the_rest(host, phase, name):
+def test_interrupted_run_restores_the_cluster_or_reports_what_is_left(host, phase, name):
     """Only a second interruption, during the repairs, may leave something behind."""
     host.reach(phase)
     command, number = psutil.Process(host.process.pid), getattr(signal, name.split()[0])
@@ -194,8 +194,7 @@ def test_failed_repair_is_named_with_its_command_and_without_passwords(host):
     assert ("trial", 0) not in host.layout()
 
 
-def test_command_of_a_link_has_its_own_delay_and_units(host):
-    """The limits of minikafka's own links do not apply to a user's command."""
+def test_custom_link_command_is_exempt_from_built_in_limits(host):
     (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
     command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
     done = subprocess.run(command, cwd=host.folder, capture_output=True, text=True, check=False)

@@ -160,7 +160,7 @@ def test_other_clients_write_and_read_through_a_crash(run, client, security):
     assert 0 < row["new_leader_s"] < row["next_write_s"]
 
 
-def test_command_is_measured_by_its_offsets(run, tmp_path):
+def test_external_producer_is_measured_by_log_offsets(run, tmp_path):
     """Its exit code and last output are in a note."""
     (tmp_path / "shop.py").write_text(
         "import asyncio, os, pathlib, aiokafka\n"
@@ -187,8 +187,9 @@ def test_command_is_measured_by_its_offsets(run, tmp_path):
     assert any("exit code 1" in note and "sold out" in note for note in row["notes"])
 
 
-def test_running_cluster_gets_commands_and_keeps_its_own_topics(run, tmp_path, capsys):
-    """The end of the load repairs a fault. A topic that exists is not touched."""
+def test_run_on_an_existing_cluster_uses_fault_commands_and_spares_existing_topics(
+    run, tmp_path, capsys
+):
     with Cluster(3, transport="tcp") as cluster:
         commands = "".join(
             f'{do} = "echo {do} {{broker}} >> log"\n' for do in ("pause", "resume")
@@ -234,7 +235,7 @@ def test_fault_that_did_not_take_place_is_named(run, capsys):
     assert "producer-1 has acks=1, the default of aiokafka." in output
 
 
-def test_rack_fails_at_once_and_the_pause_has_its_causes(run):
+def test_rack_crash_hits_all_its_brokers_and_the_pause_is_explained(run):
     """A lower bound in [expect] fails the run."""
     head = """seconds = 16
     cluster = { brokers = 3, voters = 1, racks = ["a", "b", "b"] }

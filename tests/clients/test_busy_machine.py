@@ -57,8 +57,9 @@ def values(kafka: Cluster) -> list[bytes | None]:
 
 
 @pytest.mark.kafka(topics={"orders": 4})
-def test_members_share(kafka: Cluster) -> None:
-    """Two members own two partitions each; the second gets all after the first leaves."""
+def test_two_members_split_the_partitions_and_one_takes_over_when_the_other_leaves(
+    kafka: Cluster,
+) -> None:
     a, b = consumer(kafka), consumer(kafka)
 
     def owned() -> list[int]:
@@ -72,8 +73,7 @@ def test_members_share(kafka: Cluster) -> None:
     b.close()
 
 
-def test_leader_crashes(kafka: Cluster) -> None:
-    """A producer writes to the next leader, and the old one catches up."""
+def test_producer_continues_after_a_leader_crash(kafka: Cluster) -> None:
     write(kafka, b"1")
     leader = kafka.leader("orders", 0)
     kafka.crash(leader)
@@ -83,8 +83,7 @@ def test_leader_crashes(kafka: Cluster) -> None:
     kafka.wait_in_sync("orders", timeout=T)
 
 
-def test_all_restart(kafka: Cluster) -> None:
-    """Records survive a crash of all brokers."""
+def test_records_survive_a_crash_of_all_brokers(kafka: Cluster) -> None:
     write(kafka, b"1")
     for broker in kafka.brokers:
         kafka.crash(broker)
@@ -94,8 +93,7 @@ def test_all_restart(kafka: Cluster) -> None:
     kafka.wait_until(lambda: values(kafka) == [b"1", b"2"], timeout=T)
 
 
-def test_coordinator_crashes(kafka: Cluster) -> None:
-    """A consumer reads and commits with the next coordinator."""
+def test_consumer_continues_after_a_coordinator_crash(kafka: Cluster) -> None:
     write(kafka, b"1")
     a = consumer(kafka)
     assert a.poll(T).value() == b"1"
@@ -106,8 +104,7 @@ def test_coordinator_crashes(kafka: Cluster) -> None:
     kafka.wait_consumed("billing", timeout=T)
 
 
-def test_commits_survive(kafka: Cluster) -> None:
-    """A new member continues after the last committed record."""
+def test_committed_offsets_survive_a_coordinator_crash(kafka: Cluster) -> None:
     write(kafka, b"1", b"2")
     a = consumer(kafka, **{"enable.auto.commit": False})
     a.commit(a.poll(T), asynchronous=False)
@@ -118,8 +115,7 @@ def test_commits_survive(kafka: Cluster) -> None:
     b.close()
 
 
-def test_transaction_outlives_its_coordinator(kafka: Cluster) -> None:
-    """A transaction commits with the next coordinator."""
+def test_transaction_commits_after_a_coordinator_crash(kafka: Cluster) -> None:
     producer = confluent_kafka.Producer(client(kafka, **{"transactional.id": "x"}))
     producer.init_transactions(T)
     producer.begin_transaction()
@@ -131,8 +127,7 @@ def test_transaction_outlives_its_coordinator(kafka: Cluster) -> None:
 
 
 @pytest.mark.kafka(config={"min.insync.replicas": 2})
-def test_leader_is_cut_off(kafka: Cluster) -> None:
-    """The other brokers elect a leader, and the old one follows it later."""
+def test_isolated_leader_is_replaced_and_rejoins_the_isr(kafka: Cluster) -> None:
     old = kafka.leader("orders", 0)
     kafka.isolate(old)
     kafka.wait_until(lambda: kafka.leader("orders", 0) not in (old, None), timeout=T)
@@ -141,8 +136,7 @@ def test_leader_is_cut_off(kafka: Cluster) -> None:
     kafka.wait_in_sync("orders", timeout=T)
 
 
-def test_time_passes(kafka: Cluster) -> None:
-    """A member that polls keeps its partitions while the clock advances."""
+def test_consumer_keeps_reading_after_a_clock_advance(kafka: Cluster) -> None:
     a = consumer(kafka)
     kafka.wait_until(lambda: a.poll(0.01) or a.assignment(), timeout=T)
     kafka.clock.advance(hours=1)
@@ -151,8 +145,7 @@ def test_time_passes(kafka: Cluster) -> None:
     a.close()
 
 
-def test_brokers_restart_in_turn(kafka: Cluster) -> None:
-    """A consumer reads what was written while each broker was down."""
+def test_consumer_reads_every_record_after_a_rolling_restart(kafka: Cluster) -> None:
     a = consumer(kafka)
     for broker in kafka.brokers:
         kafka.stop(broker)
@@ -163,8 +156,7 @@ def test_brokers_restart_in_turn(kafka: Cluster) -> None:
     a.close()
 
 
-async def test_aiokafka_reads_on_after_a_crash() -> None:
-    """The clients find the next leader."""
+async def test_aiokafka_clients_continue_after_a_leader_crash() -> None:
     async with AsyncCluster(brokers=3) as kafka:
         await kafka.create_topic("orders")
         servers = kafka.bootstrap_servers

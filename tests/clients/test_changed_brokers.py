@@ -44,8 +44,7 @@ def test_client_follows_a_broker_to_its_new_port(run):
 
 
 @in_both
-def test_config_applies_to_this_broker_only(run):
-    """A batch that one broker rejects is accepted by the next leader."""
+def test_restart_config_applies_only_to_the_restarted_broker(run):
 
     async def body(cluster):
         await cluster.create_topic("orders")
@@ -99,8 +98,7 @@ def test_librdkafka_uses_the_versions_of_each_broker():
         assert used[1] == 9 < used[2]
 
 
-def test_refused_change_leaves_the_broker_as_it_was():
-    """Each mistake is named, and a plain restart works afterwards."""
+def test_invalid_restart_option_leaves_the_broker_unchanged():
     with Cluster(1, security="ssl") as cluster, socket.create_server(("127.0.0.1", 0)) as taken:
         before = cluster.bootstrap_servers
         cluster.crash(1)
@@ -121,8 +119,7 @@ def test_refused_change_leaves_the_broker_as_it_was():
         assert cluster.bootstrap_servers == before
 
 
-def test_value_repeats_the_restart_in_a_simulation():
-    """The published value has the changes, and its words have no value of a config."""
+def test_restart_fault_applies_its_changes_in_a_simulation():
     fault = faults.Restart(2, 9500, "4.4", {"num.partitions": 7})
     seen = []
 
@@ -138,8 +135,7 @@ def test_value_repeats_the_restart_in_a_simulation():
     assert str(fault).endswith("on port 9500 as Kafka 4.4 with another num.partitions")
 
 
-async def test_from_the_command_line_over_http(capsys):
-    """Options become the query of the route."""
+async def test_restart_command_changes_port_and_config_over_http(capsys):
     async with serving() as api:
 
         async def command(*words):

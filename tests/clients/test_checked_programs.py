@@ -51,14 +51,13 @@ MISTAKES: dict[str, Any] = {
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_mistake_is_named(mistake: str) -> None:
-    """The fault that shows a mistake shows its cause, too."""
+def test_check_names_the_cause_of_each_known_bug(mistake: str) -> None:
     options, finding = MISTAKES[mistake]
     assert found([*PYTHON, mistake], **options) - LATE == {finding}
 
 
 @pytest.mark.long
-def test_timer_behind_the_commits_of_the_program_is_found() -> None:
+def test_check_finds_auto_commit_hidden_behind_manual_commits() -> None:
     """Without faults, the program commits each record before auto-commit gets to it."""
     findings = found([*PYTHON, "also-auto-commit"], fault="kill", seed=3)
     assert "lost" in {anomaly for anomaly, _ in findings}
@@ -158,10 +157,9 @@ SERVICE = {
     ],
 )
 @pytest.mark.long
-def test_results_outside_kafka(
+def test_check_judges_results_in_a_database_or_sent_over_http(
     mistake: str, options: dict[str, Any], findings: set[Any]
 ) -> None:
-    """A wrapped service with its own input writes rows, and ignores the errors of its requests."""
     program = [
         "sh",
         "-c",
@@ -176,7 +174,7 @@ def test_results_outside_kafka(
     assert found(program, **{**SERVICE, **options}) == findings
 
 
-def test_server_behind_a_relay_goes_down(tmp_path: Path) -> None:
+def test_check_finds_a_write_dropped_while_a_relayed_server_is_down(tmp_path: Path) -> None:
     """The check knows nothing about the server but its address."""
     rows = tmp_path / "rows"
 
@@ -199,8 +197,7 @@ def test_server_behind_a_relay_goes_down(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_state_is_lost_with_the_disk() -> None:
-    """The program starts again without the database that it has created."""
+def test_check_finds_state_lost_with_the_programs_disk() -> None:
     options = {"topic": "orders:1", "env": "DATABASE={dir}/db", "fault": "lost-disk"}
     named = found([*OTHER, "counts_in_a_file"], **options)
     assert named == {("different", AnomalyCause.STATE_LOST)}
@@ -224,7 +221,7 @@ HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Orders).serve_forever()
 """
 
 
-def test_accepted_request_must_have_its_result() -> None:
+def test_check_finds_an_accepted_http_request_without_a_result() -> None:
     """The service waits for the broker, but does not look at its answer."""
     options = {"request": "POST http://127.0.0.1:{free_port}/", "env": "PORT={free_port}"}
     named = found([sys.executable, "-c", SERVER], topic=None, fault="refuse", **options)
@@ -259,8 +256,7 @@ def test_crash_loop_behind_a_wrapper_ends_the_run() -> None:
 
 
 @pytest.mark.long
-def test_program_that_ends_without_input_is_checked() -> None:
-    """It works off the records that are there at its start."""
+def test_batch_program_that_exits_at_the_end_of_its_input_is_checked() -> None:
     named = found([sys.executable, "-c", BATCH], topic="orders:1", fault="kill", records=30)
     assert {anomaly for anomaly, _ in named} == {"lost"}
 
@@ -275,7 +271,7 @@ def test_program_that_ends_without_input_is_checked() -> None:
     ],
 )
 @pytest.mark.long
-def test_service_without_a_basis_gets_no_verdict(
+def test_service_without_a_usable_baseline_gets_no_verdict(
     options: dict[str, Any], complaint: str
 ) -> None:
     """A verdict that may be wrong is worse than none."""
@@ -304,7 +300,7 @@ def node_program(tmp_path: Path) -> list[str]:
     ],
 )
 @pytest.mark.long
-def test_mistake_on_node_is_named(
+def test_check_names_the_cause_of_each_kafkajs_bug(
     node_program: list[str],
     mistake: str,
     episode: str,

@@ -1,4 +1,4 @@
-"""What a committed offset says, and what it does not: claims on consumers, by unmodified clients."""
+"""What committed offsets guarantee, tested with unmodified clients."""
 
 from __future__ import annotations
 
@@ -59,10 +59,10 @@ def produce(kafka: Cluster, count: int = RECORDS) -> None:
 
 @each_client(by_day="kafka")
 @pytest.mark.parametrize("commit", ["before", "after"])
-def test_commit_before_processing_loses_and_after_it_repeats(
+def test_committing_before_processing_loses_records_and_committing_after_repeats_them(
     client: str, commit: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 17: an application dies half-way through what it was given; another one goes on."""
+    """The application crashes halfway through its records, and another member takes over."""
     produce(kafka)
     first = join(client)
     until(lambda: sorted(first.seen) == ALL, "it does not read all")
@@ -88,7 +88,6 @@ def test_commit_before_processing_loses_and_after_it_repeats(
 def test_automatic_commit_repeats_what_was_read_since_the_last_one(
     client: str, interval_ms: int, repeated: int, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 20: a process that is killed has committed what its interval gave it time for."""
     pytest.importorskip(client)
     produce(kafka)
     command = [sys.executable, str(APP), client, kafka.bootstrap_servers, str(interval_ms)]
@@ -118,10 +117,10 @@ def committed(kafka: Cluster) -> int:
 
 
 @each_client(by_day="aiokafka")
-def test_paused_member_that_polls_stays_while_its_worker_is_busy(
+def test_paused_member_that_keeps_polling_stays_in_the_group(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 25: longer than session and poll timeouts, and nothing comes while it is paused."""
+    """The pause is longer than the session timeout and max.poll.interval.ms."""
     first = join(client, session_timeout_ms=2_000, max_poll_interval_ms=3_000)
     until(lambda: len(first.owned) == PARTITIONS, "it does not get all")
     generation = _generation(kafka)
@@ -146,7 +145,6 @@ def test_paused_member_that_polls_stays_while_its_worker_is_busy(
 def test_committed_offsets_outlive_compaction_and_a_new_coordinator(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """The log keeps the last commit of each partition and little else; who loads it goes on."""
     library = pytest.importorskip("confluent_kafka")
     produce(kafka)
     first = join("confluent_kafka")
@@ -170,7 +168,7 @@ def test_committed_offsets_outlive_compaction_and_a_new_coordinator(
 
 
 def _generation(kafka: Cluster) -> int:
-    """Return the generation of group g, asked of who coordinates it."""
+    """Return the generation of group g from its coordinator."""
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]

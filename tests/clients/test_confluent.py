@@ -81,7 +81,6 @@ def test_confluent_lists_three_brokers(bootstrap_servers: str) -> None:
 def test_confluent_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]
 ) -> None:
-    """All records come back once, in order per partition, and lie alike on all replicas."""
     assert produce(bootstrap_servers, topic, compression_type=codec) == []
     assert read(bootstrap_servers, topic) == expected_by_partition()
     replicas_agree(codec)

@@ -36,8 +36,7 @@ async def _fault_rule(cluster, streams):
 
 
 @in_both
-def test_each_end_has_its_reason(run):
-    """The words are the same on sockets and in a simulation."""
+def test_closed_connection_records_why_it_closed(run):
     cases = [
         (_close, "the client closed it"),
         (_reset_by_fault, "it was reset by network.disconnect"),
@@ -102,8 +101,7 @@ def test_heal_does_not_bring_a_dropped_connection_back(run):
     run(body, brokers=1)
 
 
-def test_failed_login_of_a_real_client():
-    """The record names the listener, too."""
+def test_failed_login_is_recorded_as_the_close_reason():
 
     async def body(cluster):
         settings = {**cluster.client_settings("aiokafka"), "sasl_plain_password": "wrong"}
@@ -117,7 +115,7 @@ def test_failed_login_of_a_real_client():
     assert (found.listener, found.reason) == ("SASL_PLAINTEXT", "its login failed")
 
 
-async def test_only_closed_connections_are_bounded():
+async def test_connection_log_evicts_only_closed_connections():
     """An old connection that is open stays, and a restore empties the list unless it keeps it."""
     async with AsyncCluster(1) as cluster:
         snapshot, old = await cluster.snapshot(), await connected(cluster, "old")
@@ -140,8 +138,7 @@ async def test_only_closed_connections_are_bounded():
         old[1].close()
 
 
-async def test_over_http():
-    """The query selects by client and by broker."""
+async def test_http_api_lists_and_filters_connections():
     async with serving(2) as api:
         streams = [await connected(api.cluster, *each) for each in (("a", 1), ("b", 2))]
         api.cluster.network.disconnect("b")

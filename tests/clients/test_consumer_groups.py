@@ -71,10 +71,9 @@ def group(kafka: Cluster) -> Any:
     return node.broker.groups.of("g").read(lambda groups: groups.consumer_group("g"))
 
 
-def test_members_share_the_partitions_and_each_record_is_read_once(
+def test_members_share_the_partitions_and_read_every_record(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Two members, four partitions, no partition with two owners."""
     produce(kafka)
     first, second = join(), join()
     until(lambda: shared(first, second), "they do not share")
@@ -82,10 +81,9 @@ def test_members_share_the_partitions_and_each_record_is_read_once(
     assert group(kafka).state.value in {"Stable", "Reconciling"}
 
 
-def test_one_goes_on_with_what_the_other_leaves(
+def test_remaining_member_takes_over_without_repeating_committed_records(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """A member commits and leaves; the rest has all partitions and repeats nothing."""
     produce(kafka)
     first, second = join(), join()
     until(lambda: shared(first, second), "they do not share")
@@ -99,10 +97,9 @@ def test_one_goes_on_with_what_the_other_leaves(
     assert len(read(first, second)) == before + PARTITIONS
 
 
-def test_restart_goes_on_at_the_committed_offset(
+def test_restarted_consumer_resumes_at_the_committed_offset(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """A restarted consumer skips the committed records and reads the others."""
     produce(kafka)
     first = join()
     until(lambda: read(first) == everything(), "it does not read all")
@@ -123,8 +120,9 @@ def test_restart_goes_on_at_the_committed_offset(
         "replica.lag.time.max.ms": 1_000,
     }
 )
-def test_group_outlives_its_coordinator(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """The broker that coordinates dies: no committed offset goes back, and the group goes on."""
+def test_group_keeps_consuming_after_a_coordinator_crash(
+    kafka: Cluster, join: Callable[..., Member]
+) -> None:
     produce(kafka)
     first, second = join(), join()
     until(lambda: shared(first, second), "they do not share")
@@ -161,18 +159,18 @@ def test_static_member_comes_back_without_a_rebalance(
     assert first.owned == ALL - mine
 
 
-def test_members_that_name_an_assignor_get_ranges(
+def test_remote_range_assignor_assigns_contiguous_partitions(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """group.remote.assignor."""
     first = join(group_remote_assignor="range")
     second = join(group_remote_assignor="range")
     until(lambda: shared(first, second), "they do not share")
     assert {first.owned, second.owned} == {frozenset({0, 1}), frozenset({2, 3})}
 
 
-def test_new_partitions_are_read(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """The coordinator sees them, not the client."""
+def test_added_partition_is_assigned_to_a_member(
+    kafka: Cluster, join: Callable[..., Member]
+) -> None:
     reader = join()
     until(lambda: reader.owned == ALL, "it does not get all")
     admin = pytest.importorskip("confluent_kafka.admin")
@@ -182,17 +180,17 @@ def test_new_partitions_are_read(kafka: Cluster, join: Callable[..., Member]) ->
     until(lambda: PARTITIONS in reader.owned, "it does not get the new one")
 
 
-def test_topics_are_found_by_expression(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """Those that are there, and those that come."""
+def test_regex_subscription_reads_matching_topics(
+    kafka: Cluster, join: Callable[..., Member]
+) -> None:
     produce(kafka)
     reader = join("^ord.*")
     until(lambda: set(everything()) <= set(read(reader)), "it does not read what is there")
 
 
-def test_group_changes_its_protocol_member_by_member(
+def test_group_migrates_from_the_classic_to_the_consumer_protocol_online(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Classic members, then one of each, then none but the new: all partitions are read throughout."""
     produce(kafka)
     with ExitStack() as stack:
         old = member("confluent_kafka", kafka.bootstrap_servers, "orders", "g")
@@ -223,8 +221,9 @@ def test_group_goes_back_to_the_classic_protocol(
 
 
 @pytest.mark.kafka(config={**QUICK, "group.consumer.session.timeout.ms": 2_000})
-def test_silent_member_is_replaced(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """One that does not poll for too long gives up what it has; its late commit is refused."""
+def test_member_that_exceeds_max_poll_interval_is_replaced_and_cannot_commit(
+    kafka: Cluster, join: Callable[..., Member]
+) -> None:
     library = pytest.importorskip("confluent_kafka")
     produce(kafka)
     busy = join(max_poll_interval_ms=1_500)

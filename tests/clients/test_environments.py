@@ -79,10 +79,9 @@ def passes(folder: Path, *arguments: str, **variables: str) -> str:
         pytest.param("fork", 4, marks=[pytest.mark.long, UNIX]),
     ],
 )
-def test_brokers_do_not_depend_on_the_process(
+def test_failover_works_with_patched_time_event_loops_and_fork(
     environment: str, tests: int, tmp_path: Path
 ) -> None:
-    """Each has a failover over plaintext and one over SASL_SSL, and tests of its own."""
     (tmp_path / "test_shop.py").write_bytes(PROJECT.read_bytes())
     # With this setting, a further cluster runs already when gevent patches the process.
     early = ["-okafka_env=KAFKA={address}"] if environment == "gevent" else []
@@ -119,7 +118,7 @@ def test_freezegun_imports_no_broker() -> None:
 
 
 @pytest.mark.long
-def test_caller_has_its_hub_before_a_thread_starts() -> None:
+def test_callers_gevent_hub_is_created_before_a_system_thread_starts() -> None:
     """Two threads that create their first hub of gevent at the same moment block each other."""
     code = """
 from gevent import monkey; monkey.patch_all()

@@ -195,7 +195,7 @@ class Brokers:
 
 @contextmanager
 def running(kafka: Cluster, client: str) -> Iterator[tuple[Applications, Reader]]:
-    """Applications that copy, and who reads what they write; both end with the test."""
+    """Start the copying applications and a reader of their output, and stop them afterwards."""
     applications = Applications(client, kafka.bootstrap_servers)
     reader = Reader(kafka.bootstrap_servers, "out")
     try:
@@ -232,16 +232,14 @@ def copied_while_killing(kafka: Cluster, client: str, records: int, kills: int) 
     assert killed == kills
 
 
-def test_output_is_the_input_once_though_a_broker_and_an_application_are_killed(
+def test_exactly_once_survives_a_broker_kill_and_an_application_kill(
     client: str, kafka: Cluster
 ) -> None:
-    """One of each, in the middle of it."""
     copied_while_killing(kafka, client, records=500, kills=2)
 
 
 @pytest.mark.nightly
-def test_output_is_the_input_once_though_everything_is_killed_again_and_again(
+def test_exactly_once_survives_repeated_broker_and_application_kills(
     client: str, kafka: Cluster
 ) -> None:
-    """20,000 records, ten applications and ten brokers."""
     copied_while_killing(kafka, client, records=20_000, kills=20)

@@ -83,7 +83,9 @@ def test_members_of_a_share_group_are_waited_for(kafka: Cluster) -> None:
 
 # The long session gives the members a long time for their positions.
 @pytest.mark.kafka(config={"broker.session.timeout.ms": 120_000})
-def test_wait_ends_when_the_members_have_their_positions(kafka: Cluster) -> None:
+def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(
+    kafka: Cluster,
+) -> None:
     """The fetches of another group with the same client id do not count."""
     from confluent_kafka import Consumer
 

@@ -76,10 +76,9 @@ def everything(per_partition: int = RECORDS // PARTITIONS) -> list[tuple[int, in
 
 
 @each_client()
-def test_members_share_the_partitions_and_each_record_is_read_once(
+def test_members_share_the_partitions_and_read_every_record(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 18: two members, four partitions, no partition with two owners."""
     produce(kafka)
     first, second = join(client), join(client)
     until(lambda: shared(first, second), "they do not share")
@@ -87,10 +86,9 @@ def test_members_share_the_partitions_and_each_record_is_read_once(
 
 
 @each_client()
-def test_one_goes_on_with_what_the_other_leaves(
+def test_remaining_member_takes_over_without_repeating_committed_records(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 22: a member commits and leaves; the rest has all partitions and repeats nothing."""
     produce(kafka)
     first, second = join(client), join(client)
     until(lambda: shared(first, second), "they do not share")
@@ -105,10 +103,9 @@ def test_one_goes_on_with_what_the_other_leaves(
 
 
 @each_client()
-def test_restart_goes_on_at_the_committed_offset(
+def test_restarted_consumer_resumes_at_the_committed_offset(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claims 17 and 20: what is committed does not come again, what is not does."""
     produce(kafka)
     first = join(client)
     until(lambda: read(first) == everything(), "it does not read all")
@@ -129,10 +126,9 @@ def test_restart_goes_on_at_the_committed_offset(
         "replica.lag.time.max.ms": 1_000,
     }
 )
-def test_group_outlives_its_coordinator(
+def test_group_keeps_its_offsets_and_continues_after_a_coordinator_crash(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """The broker that coordinates dies: no committed offset goes back, and the group goes on."""
     produce(kafka)
     first, second = join(client), join(client)
     until(lambda: shared(first, second), "they do not share")
@@ -154,8 +150,9 @@ def test_group_outlives_its_coordinator(
     second.commit()
 
 
-def test_unlike_clients_share_one_group(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """The group leader assigns partitions to all three clients, whichever client it is."""
+def test_different_client_libraries_share_one_group(
+    kafka: Cluster, join: Callable[..., Member]
+) -> None:
     produce(kafka)
     members = [join(client) for client in sorted(CLIENTS)]
     until(lambda: shared(*members), "they do not share")
@@ -180,10 +177,9 @@ def test_static_member_comes_back_without_a_rebalance(
 
 
 @pytest.mark.parametrize("client", ["confluent_kafka"])
-def test_cooperative_members_share(
+def test_cooperative_sticky_members_share_the_partitions(
     client: str, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """KIP-429: a newcomer gets what the other has given up, nothing is owned twice."""
     produce(kafka)
     first = join(client, partition_assignment_strategy="cooperative-sticky")
     until(lambda: len(first.owned) == PARTITIONS, "it does not get all")
@@ -194,10 +190,9 @@ def test_cooperative_members_share(
 
 @each_client(by_day="confluent_kafka")
 @pytest.mark.parametrize(("reset", "want"), [("earliest", RECORDS), ("latest", 0)])
-def test_group_without_offsets_begins_where_it_is_told(
+def test_group_without_offsets_follows_auto_offset_reset(
     client: str, reset: str, want: int, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 19: earliest may repeat, latest may skip."""
     produce(kafka)
     option = "auto_offset_reset"
     reader = join(client, **{option: reset})
@@ -214,10 +209,9 @@ def test_group_without_offsets_begins_where_it_is_told(
 
 
 @pytest.mark.kafka(config={"group.min.session.timeout.ms": 1_000})
-def test_member_that_does_not_poll_is_out_and_cannot_commit(
+def test_member_that_exceeds_max_poll_interval_is_replaced_and_cannot_commit(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
-    """Claim 25: heartbeats keep it in until max.poll.interval.ms; its late commit is refused."""
     library = pytest.importorskip("confluent_kafka")
     produce(kafka)
     busy = join("confluent_kafka", session_timeout_ms=1_000, max_poll_interval_ms=1_500)
@@ -236,7 +230,6 @@ def test_member_that_does_not_poll_is_out_and_cannot_commit(
 
 
 def test_metadata_of_a_commit_is_kept(kafka: Cluster, join: Callable[..., Member]) -> None:
-    """The metadata that an application commits with an offset is returned with it."""
     library = pytest.importorskip("confluent_kafka")
     reader = join("confluent_kafka")
     until(lambda: len(reader.owned) == PARTITIONS, "it does not get all")
@@ -249,7 +242,7 @@ def test_metadata_of_a_commit_is_kept(kafka: Cluster, join: Callable[..., Member
 
 
 def _generation(kafka: Cluster) -> int:
-    """Return the generation of group g, asked of who coordinates it."""
+    """Return the generation of group g from its coordinator."""
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]

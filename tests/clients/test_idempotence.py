@@ -111,20 +111,18 @@ def stored(kafka: Cluster) -> list[bytes | None]:
 
 
 @CLIENTS
-def test_a_lost_answer_leaves_one_copy_of_an_idempotent_producers_batch(
+def test_lost_produce_response_causes_no_duplicate_with_idempotence(
     kafka: Cluster, lost: list[ActiveFault], produce: Produce
 ) -> None:
-    """All is there once, and in the order in which it was sent (KIP-98)."""
     produce(kafka.bootstrap_servers, True)
     assert [fault.fired for fault in lost] == [1] * len(LOST)
     assert stored(kafka) == VALUES
 
 
 @CLIENTS
-def test_a_lost_answer_leaves_two_copies_without_idempotence(
+def test_lost_produce_response_causes_duplicates_without_idempotence(
     kafka: Cluster, lost: list[ActiveFault], produce: Produce
 ) -> None:
-    """The broker cannot tell a batch that comes again from a new one."""
     produce(kafka.bootstrap_servers, False)
     assert [fault.fired for fault in lost] == [1] * len(LOST)
     counts = Counter(stored(kafka))

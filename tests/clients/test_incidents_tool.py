@@ -57,7 +57,7 @@ def incident(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("no-import", "fix", ["BAD .* cannot run", "ok .* passes", "0 of 1 .*: 0 with an"]),
     ],
 )
-def test_only_the_symptom_counts(
+def test_old_release_must_fail_with_the_symptom_of_the_incident(
     old: str, fixed: str, lines: list[str], incident: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Another error does not count, although its traceback quotes the symptom."""
@@ -67,7 +67,7 @@ def test_only_the_symptom_counts(
         assert re.match(pattern, line)
 
 
-def test_failed_installation_is_a_row(
+def test_failed_client_installation_is_reported(
     incident: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Without npm, no test runs with another release by mistake, and no folder is kept."""
@@ -87,10 +87,9 @@ def test_failed_installation_is_a_row(
         ([], "the docstring of test_loss.py needs the lines"),
     ],
 )
-def test_mistake_ends_before_any_run(
+def test_invalid_argument_or_incident_file_fails_before_any_run(
     words: list[str], problem: str, incident: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The message names the word, the option or the file."""
     incident.write_text('"""Fails: shop 1.0"""', "utf-8")
     with pytest.raises(SystemExit, match="2"):
         incidents.main(words)

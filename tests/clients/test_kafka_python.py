@@ -72,7 +72,6 @@ def test_kafka_python_lists_three_brokers(bootstrap_servers: str) -> None:
 def test_kafka_python_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]
 ) -> None:
-    """All records come back once, in order per partition, and lie alike on all replicas."""
     if codec != "none" and not getattr(codecs, f"has_{codec}")():
         pytest.skip(f"kafka-python finds no library for {codec}")
     produce(bootstrap_servers, topic, None if codec == "none" else codec)

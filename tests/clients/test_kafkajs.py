@@ -30,8 +30,9 @@ def node_folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_kafkajs_survives_what_its_own_script_does_over_http(node_folder: Path) -> None:
-    """A crash of the leader, a link cut: writes go on, and each acknowledged record is there."""
+def test_kafkajs_loses_no_acknowledged_record_under_faults_injected_over_http(
+    node_folder: Path,
+) -> None:
     with running("--topic", "orders:1:3", config=(*SOON, "min.insync.replicas=2")) as up:
         done = subprocess.run(
             ["node", SCRIPT.name, up.bootstrap, up.url],

@@ -141,8 +141,9 @@ def kill_under_load(up: Up, registry: str, done: Acknowledged, more: int) -> Non
     "kills",
     [pytest.param(2, marks=pytest.mark.long), pytest.param(20, marks=pytest.mark.nightly)],
 )
-def test_nothing_is_missing_after_each_kill(kills: int, tmp_path: Path) -> None:
-    """Each start has other ports."""
+def test_acknowledged_records_offsets_and_schemas_survive_sigkill(
+    kills: int, tmp_path: Path
+) -> None:
     done, chance = Acknowledged(), random.Random(kills)
     for left in reversed(range(kills + 1)):
         with running("--data", str(tmp_path), *OPTIONS, config=()) as up:

@@ -18,7 +18,7 @@ from tests.house.tree import ROOT
     ("folder", "command"),
     [("java", "mvn test"), ("go", "go test"), ("node", "npm install && npm test")],
 )
-def test_example_passes(folder: str, command: str, tmp_path: Path) -> None:
+def test_java_go_or_node_example_passes(folder: str, command: str, tmp_path: Path) -> None:
     """The first run downloads the client."""
     examples = ROOT / "examples" / "languages"
     assert f"`{command}`" in (examples / "README.md").read_text("utf-8")

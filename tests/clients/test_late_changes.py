@@ -43,8 +43,7 @@ async def listed_topics(cluster, waits):
         await admin.close()
 
 
-async def test_marker_is_late_on_sockets():
-    """The cluster's clock ends the delay."""
+async def test_transaction_marker_delay_holds_back_the_last_stable_offset():
     async with AsyncCluster(1, {MARKERS: 30_000}) as cluster:
 
         async def waits():
@@ -56,8 +55,7 @@ async def test_marker_is_late_on_sockets():
         assert await stable_offsets(cluster, waits) == (0, 2)
 
 
-async def test_metadata_is_late_on_sockets():
-    """The broker that is the controller is late, too."""
+async def test_metadata_delay_hides_a_new_topic_at_first():
     async with AsyncCluster(1, {METADATA: 500}) as cluster:
 
         async def waits():
@@ -71,8 +69,7 @@ async def test_metadata_is_late_on_sockets():
     ("config", "ask", "expected"),
     [(MARKERS, stable_offsets, (0, 2)), (METADATA, listed_topics, ([], ["orders"]))],
 )
-def test_change_is_late_in_a_simulation(brokers, config, ask, expected):
-    """The change is there when the delay is over."""
+def test_marker_and_metadata_delays_work_in_a_simulation(brokers, config, ask, expected):
 
     async def scenario(s):
         return await ask(s.cluster, lambda: asyncio.sleep(1))

@@ -50,8 +50,7 @@ async def write_inside(addresses: str) -> set[str]:
     return hosts
 
 
-async def test_each_client_keeps_to_its_listener() -> None:
-    """aiokafka writes inside, confluent-kafka reads outside."""
+async def test_each_client_gets_the_advertised_addresses_of_its_listener() -> None:
     async with AsyncCluster(3, CONFIG) as cluster:
         await cluster.create_topic("orders", partitions=3)
         inside = await write_inside(cluster.bootstrap_servers)

@@ -69,8 +69,7 @@ def test_librdkafka_bootstraps_again_over_tls():
         ]
 
 
-async def test_address_over_http_is_open_while_the_cluster_runs():
-    """Before the start there is none, and after the close no port stays open."""
+async def test_load_balancer_listens_only_while_the_cluster_runs():
     with pytest.raises(RuntimeError, match="not started"):
         _ = AsyncCluster().load_balancer
     async with serving() as api:

@@ -16,10 +16,9 @@ pytestmark = [
 
 @pytest.mark.parametrize("api_version", [(0, 9), (0, 10)])
 @pytest.mark.parametrize("codec", [None, "gzip"])
-def test_old_record_formats_survive(
+def test_old_clients_produce_and_consume_legacy_message_sets(
     kafka: Cluster, api_version: tuple[int, int], codec: str | None
 ) -> None:
-    """The client sends and gets message sets; the log has batches."""
     settings = {"bootstrap_servers": kafka.bootstrap_servers, "api_version": api_version}
     producer = client.KafkaProducer(compression_type=codec, linger_ms=5, **settings)
     sent = [producer.send("orders", b"%d" % each, key=b"k") for each in range(5)]

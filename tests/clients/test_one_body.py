@@ -31,12 +31,10 @@ async def failover(cluster):
     assert values == [b"first", b"after 0", b"after 1"]
 
 
-async def test_failover_on_sockets(async_kafka):
-    """The fixture's cluster passes."""
+async def test_failover_keeps_records_in_order_on_sockets(async_kafka):
     await failover(async_kafka)
 
 
 @sim.test(seeds=3)
-async def test_failover_in_virtual_time(s):
-    """The simulation's cluster passes."""
+async def test_failover_keeps_records_in_order_in_virtual_time(s):
     await failover(s.cluster)

@@ -34,7 +34,7 @@ COUNT = 20
 
 
 def fill(kafka: Cluster) -> None:
-    """Produce records that everybody confirms."""
+    """Produce records with acks=all."""
     producer = confluent_kafka.Producer(
         {"bootstrap.servers": kafka.bootstrap_servers, "acks": "all"}
     )

@@ -1,4 +1,4 @@
-"""A record of an aborted transaction and one of a committed one: who is handed what."""
+"""Which records of aborted and committed transactions each isolation level returns."""
 
 from __future__ import annotations
 
@@ -21,10 +21,9 @@ SILENCE_S = 0.2
 
 
 @pytest.mark.parametrize("client", CLIENTS)
-def test_reader_of_committed_records_is_handed_exactly_those(
+def test_only_read_uncommitted_returns_aborted_records(
     client: str, cluster: Cluster | ExternalCluster, topic: str
 ) -> None:
-    """The other reader is handed the aborted one as well, and both of them no marker."""
     chosen = CLIENTS[client]
     pytest.importorskip(chosen.module)
     servers = cluster.bootstrap_servers

@@ -86,8 +86,7 @@ def secured(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_librdkafka_reports_the_reason(secured: Secured, case: str) -> None:
-    """The callback for errors gets it."""
+def test_librdkafka_reports_why_authentication_failed(secured: Secured, case: str) -> None:
     found: list[str] = []
     settings = secured.settings("confluent-kafka", case)
     admin = AdminClient({**settings, "error_cb": lambda error: found.append(error.str())})
@@ -96,7 +95,7 @@ def test_librdkafka_reports_the_reason(secured: Secured, case: str) -> None:
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_kafka_python_gives_up(
+def test_kafka_python_fails_to_bootstrap_with_bad_credentials(
     secured: Secured, case: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It raises the same error for all reasons."""
@@ -118,7 +117,7 @@ def test_kafka_python_gives_up(
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_aiokafka_gives_up(secured: Secured, case: str) -> None:
+def test_aiokafka_fails_to_bootstrap_with_bad_credentials(secured: Secured, case: str) -> None:
     """It raises the same error for all reasons."""
 
     async def start() -> None:

@@ -168,7 +168,7 @@ each_app = pytest.mark.parametrize(
 
 
 @each_app
-def test_client_goes_on_after_a_restore(
+def test_running_client_continues_after_a_restore_that_keeps_clients(
     kafka: Cluster, application: Callable[[str], App]
 ) -> None:
     """It keeps its connections, and gets exactly the new records, at offsets that are new."""
@@ -237,10 +237,9 @@ def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> N
             assert app.read(LAST[-1]) == LAST
 
 
-def test_newcomer_keeps_its_member_id_while_an_abandoned_consumer_gives_way(
+def test_slow_new_member_joins_while_an_abandoned_consumer_is_removed(
     kafka: Cluster,
 ) -> None:
-    """Only the abandoned member is removed, however long the newcomer takes to join."""
     snapshot = kafka.snapshot()
     with closing(Confluent(kafka.bootstrap_servers)) as left:
         left.write(UNDONE)

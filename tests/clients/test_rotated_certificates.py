@@ -30,7 +30,7 @@ def handshake(cluster, broker=1):
         return None
 
 
-def test_only_this_broker_changes_until_a_restore():
+def test_rotated_certificate_affects_one_broker_and_lasts_until_a_restore():
     """The certificate is like a file: a restart does not repair it."""
     with Cluster(2, security="sasl_ssl") as cluster:
         first, snapshot = handshake(cluster), cluster.snapshot()
@@ -47,8 +47,7 @@ def test_only_this_broker_changes_until_a_restore():
         assert handshake(cluster, 2) == first
 
 
-def test_librdkafka_notices_at_its_next_connect(capfd):
-    """The open connection works, and the record is delivered after the repair."""
+def test_librdkafka_rejects_an_expired_certificate_only_when_it_reconnects(capfd):
     with Cluster(1, security="ssl") as cluster:
         cluster.create_topic("orders")
         producer = Producer({**cluster.client_settings("confluent-kafka"), "client.id": "shop"})
@@ -64,16 +63,14 @@ def test_librdkafka_notices_at_its_next_connect(capfd):
         assert len(cluster.records("orders")) == 3
 
 
-async def test_from_the_command_line_over_http():
-    """An option that is true by default has a negative form."""
+async def test_rotate_certificate_command_works_over_http():
     async with AsyncCluster(1, security="ssl") as cluster, api_of(cluster) as api:
         words = ["rotate-certificate", "1", "--no-trusted", "--http", api.server.url]
         assert await asyncio.to_thread(main, words) == 0
         assert "issuer" in await asyncio.to_thread(handshake, cluster)
 
 
-def test_refused_without_a_certificate_of_the_cluster():
-    """Plaintext, a keystore of the user and a simulation each have a message of their own."""
+def test_rotation_is_refused_unless_the_cluster_issued_the_certificate():
     with Cluster(1) as cluster, pytest.raises(ValueError, match="has no TLS: create it"):
         cluster.rotate_certificate(1)
     with Cluster(1, security="ssl") as cluster:

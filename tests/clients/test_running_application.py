@@ -87,7 +87,9 @@ def run_suite(pytester: pytest.Pytester, words: str, tests: int, start: str) -> 
 @pytest.mark.parametrize(
     ("words", "start"), [("aiokafka latest", "late"), ("confluent-kafka latest", "ready")]
 )
-def test_three_tests(pytester: pytest.Pytester, words: str, start: str) -> None:
+def test_three_tests_sharing_an_application_see_only_their_own_records(
+    pytester: pytest.Pytester, words: str, start: str
+) -> None:
     """The fixture waits for the application, or the first test does."""
     run_suite(pytester, words, 3, start)
 
@@ -104,13 +106,16 @@ OTHERS = (
     "words",
     [*(f"{each} {reset}" for each in CLIENTS for reset in ("latest", "earliest")), *OTHERS],
 )
-def test_twenty_tests(pytester: pytest.Pytester, words: str) -> None:
-    """The application is ready before the first test."""
+def test_twenty_tests_sharing_an_application_see_only_their_own_records(
+    pytester: pytest.Pytester, words: str
+) -> None:
     run_suite(pytester, words, 20, "ready")
 
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("words", [*(f"{each} latest" for each in CLIENTS), *OTHERS])
-def test_late_start_and_crashes(pytester: pytest.Pytester, words: str) -> None:
+def test_shared_application_survives_a_late_start_and_broker_crashes(
+    pytester: pytest.Pytester, words: str
+) -> None:
     """The application joins in the first test, and every second test leaves a broker down."""
     run_suite(pytester, words, 7, "late, with crashes")

@@ -48,15 +48,13 @@ def context(topic: str) -> SerializationContext:
     return SerializationContext(topic, MessageField.VALUE)
 
 
-def test_avro_record_comes_back(client, reader):
-    """Another client reads the schema from the registry."""
+def test_avro_record_round_trips(client, reader):
     data = avro.AvroSerializer(client, json.dumps(USER))(ADA, context("users"))
     assert avro.AvroDeserializer(reader)(data, context("users")) == ADA
     assert "users-value" in client.get_subjects()
 
 
-def test_json_record_comes_back(client):
-    """The serializer registers the schema."""
+def test_json_schema_record_round_trips(client):
     text = json.dumps(
         {"title": "User", "type": "object", "properties": {"name": {"type": "string"}}}
     )
@@ -65,8 +63,7 @@ def test_json_record_comes_back(client):
     assert read(data, context("json-users")) == ADA
 
 
-def test_protobuf_record_comes_back(client, reader):
-    """The serializer sends a descriptor, and the reader gets one."""
+def test_protobuf_record_round_trips(client, reader):
     file = descriptor_pb2.FileDescriptorProto(
         name="shop.proto", package="shop", syntax="proto3"
     )
@@ -82,8 +79,7 @@ def test_protobuf_record_comes_back(client, reader):
     assert read(data, context("proto-users")).name == "Ada"
 
 
-def test_incompatible_schema_gets_the_error_of_the_client(client):
-    """The message names the field."""
+def test_incompatible_schema_is_rejected_with_409(client):
     client.register_schema("strict-value", registry.Schema(json.dumps(USER), "AVRO"))
     wider = {**USER, "fields": [*USER["fields"], {"name": "age", "type": "int"}]}
     schema = registry.Schema(json.dumps(wider), "AVRO")
@@ -106,7 +102,7 @@ def answer(
             return error.code, json.load(error)
 
 
-def test_unusual_requests_get_an_error_with_a_code(cluster):
+def test_invalid_registry_requests_get_their_error_codes(cluster):
     """The first digits of the code are the status."""
     url = cluster.schema_registry_url
     for expected, *request in (
@@ -145,8 +141,7 @@ def test_registry_that_stops_keeps_its_address_and_schemas(cluster, client):
     assert client.register_schema("kept-value", schema) == number
 
 
-def test_registry_follows_a_snapshot():
-    """The schemas are records of the cluster."""
+def test_restore_rolls_back_registered_schemas():
     with Cluster(1, schema_registry=True) as kafka:
         url = f"{kafka.schema_registry_url}/subjects"
         answer(f"{url}/first/versions", b'{"schema": "\\"string\\""}')
@@ -156,8 +151,7 @@ def test_registry_follows_a_snapshot():
         assert answer(url) == (200, ["first"])
 
 
-def test_cluster_without_registry_names_the_argument():
-    """A wrong argument is refused."""
+def test_missing_or_invalid_schema_registry_argument_gives_a_clear_error():
     with pytest.raises(RuntimeError, match="schema_registry=True"):
         _ = Cluster(1).schema_registry_url
     with pytest.raises(ValueError, match="not 70000"):

@@ -38,8 +38,9 @@ def clusters() -> object:
 
 
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
-def test_confluent_kafka_connects(clusters: Cluster, protocol: str, mechanism: str) -> None:
-    """A librdkafka client."""
+def test_confluent_kafka_connects_with_each_security_mechanism(
+    clusters: Cluster, protocol: str, mechanism: str
+) -> None:
     settings = clusters.client_settings(
         "confluent-kafka", mechanism=mechanism, listener=protocol
     )
@@ -48,8 +49,9 @@ def test_confluent_kafka_connects(clusters: Cluster, protocol: str, mechanism: s
 
 
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
-def test_kafka_python_connects(clusters: Cluster, protocol: str, mechanism: str) -> None:
-    """A client in pure Python."""
+def test_kafka_python_connects_with_each_security_mechanism(
+    clusters: Cluster, protocol: str, mechanism: str
+) -> None:
     settings = clusters.client_settings("kafka-python", mechanism=mechanism, listener=protocol)
     admin = kafka.KafkaAdminClient(**settings)
     assert len(admin.describe_cluster()["brokers"]) == 2
@@ -57,8 +59,9 @@ def test_kafka_python_connects(clusters: Cluster, protocol: str, mechanism: str)
 
 
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
-async def test_aiokafka_connects(clusters: Cluster, protocol: str, mechanism: str) -> None:
-    """A client in asyncio."""
+async def test_aiokafka_connects_with_each_security_mechanism(
+    clusters: Cluster, protocol: str, mechanism: str
+) -> None:
     settings = clusters.client_settings("aiokafka", mechanism=mechanism, listener=protocol)
     producer = aiokafka.AIOKafkaProducer(**settings)
     await producer.start()
@@ -68,7 +71,9 @@ async def test_aiokafka_connects(clusters: Cluster, protocol: str, mechanism: st
 
 
 @pytest.mark.parametrize("mechanism", SASL[:3])
-def test_names_and_passwords_have_any_characters(clusters: Cluster, mechanism: str) -> None:
+def test_user_names_and_passwords_can_contain_special_characters(
+    clusters: Cluster, mechanism: str
+) -> None:
     """They are quoted in configs, and escaped in SCRAM."""
     settings = clusters.client_settings(
         "confluent-kafka", user="al, ice=", mechanism=mechanism, listener="SASL_PLAINTEXT"

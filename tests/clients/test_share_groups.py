@@ -133,7 +133,6 @@ def all_polled(sharers: Sequence[Sharer], want: set[int]) -> Callable[[], bool]:
 
 @one_partition
 def test_two_members_share_one_partition(kafka: Cluster, join: Callable[[], Sharer]) -> None:
-    """Every record goes to one of them, and both get some."""
     sharers = [join(), join()]
     for each in range(10):
         produce(kafka, f"{each}")
@@ -143,10 +142,9 @@ def test_two_members_share_one_partition(kafka: Cluster, join: Callable[[], Shar
 
 
 @one_partition
-def test_what_is_released_comes_again_until_the_limit(
+def test_released_record_is_redelivered_up_to_the_delivery_limit(
     kafka: Cluster, join: Callable[[], Sharer]
 ) -> None:
-    """Accepted and rejected records are done; the released one has as many deliveries as may be."""
     sharer = join()
     produce(kafka, "accept", "release", "reject")
     until(all_polled([sharer], {0, 1, 2}), "a record is missing")
@@ -157,10 +155,9 @@ def test_what_is_released_comes_again_until_the_limit(
 
 
 @one_partition
-def test_a_lock_that_ends_gives_the_record_to_another(
+def test_expired_acquisition_lock_redelivers_the_record_to_another_member(
     kafka: Cluster, join: Callable[[], Sharer]
 ) -> None:
-    """The first one holds it for too long, and cannot acknowledge it any more."""
     first = join()
     produce(kafka, "hold")
     until(lambda: bool(first.consumer.poll(timeout=0.1)), "it is not delivered")
@@ -170,10 +167,9 @@ def test_a_lock_that_ends_gives_the_record_to_another(
 
 
 @pytest.mark.kafka(brokers=3, topics={"orders": 1}, config={**QUICK, **FAILOVER})
-def test_nothing_acknowledged_comes_again_from_the_next_leader(
+def test_acknowledged_records_are_not_redelivered_after_a_leader_crash(
     kafka: Cluster, join: Callable[[], Sharer]
 ) -> None:
-    """The leader dies: what was accepted is done, what was not comes from the new one."""
     sharers = [join(), join()]
     produce(kafka, *[f"{each}" for each in range(6)])
     until(all_polled(sharers, set(range(6))), "a record is missing")

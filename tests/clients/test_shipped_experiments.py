@@ -40,7 +40,7 @@ def run(tmp_path, *arguments):
         for name in FILES
     ],
 )
-def test_file_runs_all_its_rows_and_faults(tmp_path, name):
+def test_shipped_experiment_runs_all_its_rows_and_faults(tmp_path, name):
     rows = run(tmp_path, "run", FILES[name], *([] if name in ON_SOCKETS else ["--virtual"]))
     assert len(rows) > 1
     assert [row["not_covered"] for row in rows] == [{}] * len(rows)
@@ -60,6 +60,6 @@ def test_built_in_command_runs_in_virtual_time(tmp_path, name):
     assert len(run(tmp_path, name, "--virtual", "--rate=10")) > 1
 
 
-def test_rebalance_is_refused_in_virtual_time_with_a_way_out(capsys):
+def test_rebalance_benchmark_refuses_virtual_time_and_suggests_a_fix(capsys):
     assert main(["bench", "rebalance", "--virtual"]) == 2
     assert "run without --virtual" in capsys.readouterr().err

@@ -18,7 +18,7 @@ async def seconds_of(cluster, awaitable):
 
 
 @in_both
-def test_bandwidth_of_a_client(run):
+def test_bandwidth_limit_slows_a_producer(run):
     """30,000 bytes at 100,000 bytes a second; the limit is of one direction."""
 
     async def body(cluster):
@@ -38,7 +38,7 @@ def test_bandwidth_of_a_client(run):
     [on_sockets, partial(on_sockets, transport="tcp"), simulated],
     ids=["memory", "tcp", "simulated"],
 )
-def test_bandwidth_of_replication(run):
+def test_bandwidth_limit_slows_replication(run):
     """With acks=all the response waits until the follower has the bytes."""
 
     async def body(cluster):
@@ -51,8 +51,7 @@ def test_bandwidth_of_replication(run):
 
 
 @in_both
-def test_jitter(run):
-    """Round trips differ, and the records keep their order."""
+def test_jitter_varies_latency_without_reordering_records(run):
 
     async def body(cluster):
         await cluster.create_topic("orders")

@@ -19,7 +19,7 @@ async def shown(client, broker):
 
 
 @in_both
-def test_one_broker_is_stale_until_thaw(run):
+def test_frozen_broker_serves_stale_metadata_until_thawed(run):
     """The other brokers are current, and the stale one still replicates."""
 
     async def body(cluster):
@@ -47,8 +47,7 @@ def test_one_broker_is_stale_until_thaw(run):
     run(body)
 
 
-def test_calm_ends_it():
-    """A simulation takes the value, and repairs the broker with all others."""
+def test_calming_a_simulation_thaws_frozen_metadata():
     seen = []
 
     async def scenario(s):

@@ -51,13 +51,17 @@ def start_beside_clients(project: Project, port: int, options: str) -> None:
     )
 
 
-def test_topics_have_their_partitions_and_input(tmp_path: Path) -> None:
+def test_declared_topics_and_input_are_ready_before_the_first_client_writes(
+    tmp_path: Path,
+) -> None:
     with project_in(tmp_path / "shop") as project, consecutive_ports(3) as port:
         start_beside_clients(project, port, "--data data")
 
 
 @pytest.mark.nightly
-def test_fifty_starts_have_their_partitions_and_input(tmp_path: Path) -> None:
+def test_declared_topics_and_input_precede_client_writes_in_fifty_starts(
+    tmp_path: Path,
+) -> None:
     for number in range(50):
         with project_in(tmp_path / str(number)) as project, consecutive_ports(3) as port:
             start_beside_clients(project, port, "--data data" if number % 2 else "")

@@ -65,7 +65,6 @@ def test_aiokafka_commits_and_aborts(kafka: Cluster) -> None:
 
 
 def test_confluent_commits_and_aborts(kafka: Cluster) -> None:
-    """The same with librdkafka."""
     confluent = pytest.importorskip("confluent_kafka")
     producer = confluent.Producer(
         {"bootstrap.servers": kafka.bootstrap_servers, "transactional.id": "shop"}
@@ -109,8 +108,7 @@ def test_a_second_producer_fences_the_first(kafka: Cluster) -> None:
     gc.collect()
 
 
-def test_what_was_read_is_committed_with_what_was_written(kafka: Cluster) -> None:
-    """Consume, transform, produce: the group goes on behind what is committed, and only that."""
+def test_offsets_in_a_transaction_are_committed_only_if_it_commits(kafka: Cluster) -> None:
     confluent = pytest.importorskip("confluent_kafka")
     for number in range(4):
         kafka.client().produce("orders", 0, [b"%d" % number])

@@ -28,8 +28,7 @@ async def unanswered(cluster, broker):
 
 @on_linux
 @in_both
-def test_only_new_connections_wait_until_heal(run):
-    """Open connections, other brokers and replication go on, and the waiting connect succeeds."""
+def test_drop_connects_stalls_only_new_connections_until_heal(run):
 
     async def body(cluster):
         old = await connected(cluster, "shop")
@@ -52,7 +51,7 @@ def test_only_new_connections_wait_until_heal(run):
 
 @on_linux
 @in_both
-def test_power_loss_answers_no_connect_and_a_kill_refuses_it(run):
+def test_connect_hangs_after_a_power_loss_and_is_refused_after_a_kill(run):
     """`heal` does not bring the power back, and the fault ends with the process."""
 
     async def body(cluster):
@@ -78,7 +77,7 @@ def test_power_loss_answers_no_connect_and_a_kill_refuses_it(run):
 
 @on_linux
 @pytest.mark.parametrize("host", ["", "0.0.0.0", "localhost"])
-def test_every_form_of_address(host):
+def test_drop_connects_works_for_wildcard_and_named_listen_hosts(host):
     """A listener may have a socket for both families, or one for each."""
 
     async def body(cluster):
@@ -90,7 +89,7 @@ def test_every_form_of_address(host):
     on_sockets(body, brokers=1, host=host)
 
 
-def test_other_systems_accept_and_stay_silent(monkeypatch):
+def test_drop_connects_accepts_but_stays_silent_outside_linux(monkeypatch):
     """The request is answered after `heal`, and not after the end of a pause."""
     monkeypatch.setattr(FullBacklog, "is_possible", lambda _: False)
 

@@ -1,4 +1,4 @@
-"""A group of five unlike members on twelve partitions: they come and go, and nothing is missed."""
+"""Five members of different client libraries join and leave a group with twelve partitions."""
 
 from __future__ import annotations
 
@@ -67,8 +67,9 @@ def partitions_of(assignment: bytes) -> list[int]:
     return found
 
 
-def test_five_unlike_members_miss_nothing_and_own_nothing_twice(kafka: Cluster) -> None:
-    """24,000 records, each read at least once; one member after the other joins, two leave."""
+def test_mixed_client_group_reads_every_record_and_assigns_no_partition_twice(
+    kafka: Cluster,
+) -> None:
     for client in FIVE:
         pytest.importorskip(client)
     members: list[Member] = []

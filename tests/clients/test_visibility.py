@@ -131,7 +131,6 @@ def test_acks_all_times_out_while_followers_are_cut_off(kafka: Cluster) -> None:
 
 
 def test_acks_all_fails_in_a_producer_while_followers_are_cut_off(kafka: Cluster) -> None:
-    """The producer is told that its record timed out."""
     made = producer(kafka, acks="all", request_timeout_ms=300, message_timeout_ms=1_000)
     cut_followers_off(kafka)
     error = send(made, b"late")
