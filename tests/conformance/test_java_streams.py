@@ -54,7 +54,9 @@ def _counts(kafka: Cluster) -> dict[str, list[int]]:
 
 
 @pytest.mark.parametrize("protocol", ["classic", "streams"])
-def test_counts_each_word_once_though_brokers_crash(protocol: str, tmp_path: Path) -> None:
+def test_streams_counts_each_word_exactly_once_despite_broker_crashes(
+    protocol: str, tmp_path: Path
+) -> None:
     """The broker with the transaction coordinator crashes, and then that with the group."""
     expected = Counter(word for number in range(LINES) for word in _line(number).split())
     with Cluster(brokers=3, config=CONFIG) as kafka:
@@ -82,8 +84,7 @@ def test_counts_each_word_once_though_brokers_crash(protocol: str, tmp_path: Pat
         assert found == {word: [*range(1, count + 1)] for word, count in expected.items()}
 
 
-def test_another_instance_continues_for_one_that_dies(tmp_path: Path) -> None:
-    """It has a standby copy of the state, and no word is lost or counted twice."""
+def test_standby_instance_takes_over_from_a_killed_streams_instance(tmp_path: Path) -> None:
     config = {
         **CONFIG,
         "group.streams.min.session.timeout.ms": 1_000,
@@ -184,8 +185,7 @@ def _without_ids(line: str) -> str:
     return line
 
 
-def test_the_tool_for_streams_groups_prints_the_same(tmp_path: Path) -> None:
-    """Exit status, standard output and errors are equal, apart from ids."""
+def test_kafka_streams_groups_prints_the_same_as_with_apache_kafka(tmp_path: Path) -> None:
     config = {**KAFKAS, "group.streams.initial.rebalance.delay.ms": 2_000}
     with Tools() as tools:
         with ApacheKafka(config=config, java_options=FAST_START) as kafka:

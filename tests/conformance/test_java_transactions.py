@@ -30,7 +30,9 @@ CONFIG = {
 }
 
 
-def test_producers_over_slow_links_neither_stall_nor_lose(pytestconfig: pytest.Config) -> None:
+def test_transactional_producers_lose_no_records_over_slow_broker_links(
+    pytestconfig: pytest.Config,
+) -> None:
     """Batches follow each other while the broker still verifies the first one (KIP-890)."""
     runs = pytestconfig.getoption("java_producers")
     with Cluster(brokers=3, config=CONFIG) as kafka:
@@ -59,7 +61,7 @@ def test_producers_over_slow_links_neither_stall_nor_lose(pytestconfig: pytest.C
 
 
 @pytest.mark.parametrize("dies", [False, True], ids=["calm", "coordinator-dies"])
-def test_copies_each_record_once_and_in_order(dies: bool) -> None:
+def test_transactional_copier_writes_each_record_once_and_in_order(dies: bool) -> None:
     """Each record is copied once, although transactions abort and the coordinator is killed."""
     with Cluster(brokers=3, config=CONFIG) as kafka:
         for topic in ("in", "out"):
@@ -93,7 +95,7 @@ def test_copies_each_record_once_and_in_order(dies: bool) -> None:
 
 
 def _kill_the_coordinator(kafka: Cluster) -> None:
-    """Once something is copied; it is back after a while."""
+    """Crash a transaction coordinator after some records are copied, then restart it."""
     kafka.wait_until(lambda: len(kafka.records("out", 0)) > 50, timeout=60)
     partitions = kafka.overview().topics[TRANSACTIONS_TOPIC].partitions
     leaders = [each.leader for each in partitions]

@@ -15,15 +15,14 @@ from tests.conformance.drawn.program import Program, Step, dump, load
 VERSIONS = {API_NAMES[int(key)]: (key.min, key.max) for key in ApiKey if not key.internal}
 
 
-def test_equal_seeds_draw_equal_programs() -> None:
-    """A finding is named by its seed."""
+def test_same_seed_generates_the_same_request_sequence() -> None:
     first, second = (drawn_program(7, 30, VERSIONS) for _ in range(2))
     assert first == second
     assert first != drawn_program(8, 30, VERSIONS)
     assert len(first) >= 30
 
 
-def test_programs_reach_all_apis() -> None:
+def test_random_request_sequences_cover_every_api() -> None:
     """A change of the weights must not leave one out."""
     drawn = Counter(
         step.api for seed in range(200) for step in drawn_program(seed, 30, VERSIONS)
@@ -31,8 +30,7 @@ def test_programs_reach_all_apis() -> None:
     assert drawn.keys() >= VERSIONS.keys()
 
 
-def test_stored_program_is_the_same() -> None:
-    """Defaults are left out of the text."""
+def test_request_sequence_round_trips_through_json() -> None:
     program = drawn_program(3, 60, VERSIONS, brokers=3)
     assert load(dump(program)) == program
     assert dump([Step("heartbeat", 2)]) == '[\n {"api": "heartbeat", "version": 2}\n]\n'
@@ -55,8 +53,7 @@ def different(api: str, path: str = ":.responses[~a].error_code") -> Difference:
     return Difference(f"{api}/drawn/v1", path, "0 NONE", "3 UNKNOWN_TOPIC_OR_PARTITION")
 
 
-def test_program_is_shortened_to_what_shows_the_difference() -> None:
-    """In their order, and nothing else."""
+def test_request_sequence_shrinks_to_the_steps_that_cause_the_difference() -> None:
     apis = ["fetch", "delete_topics", "produce", "fetch", "metadata", "delete_topics", "fetch"]
     program = [Step(api, 1) for api in apis]
     kind = kind_of(different("delete_topics"))
@@ -64,7 +61,7 @@ def test_program_is_shortened_to_what_shows_the_difference() -> None:
     assert [step.api for step in short] == ["produce", "delete_topics"]
 
 
-def test_kind_names_the_field_and_not_the_item() -> None:
+def test_differences_are_grouped_by_field_instead_of_by_topic() -> None:
     """Two topics with the same fault are one finding; two configs are not."""
     expected = "fetch responses.error_code 0 NONE 3 UNKNOWN_TOPIC_OR_PARTITION"
     assert kind_of(different("fetch")) == expected

@@ -82,7 +82,9 @@ def test_dump_log_reads_every_file(written: tuple[Path, Any]) -> None:
     assert dumped.out.count("| offset:") > records
 
 
-def test_kafka_serves_the_partitions(written: tuple[Path, Any]) -> None:
+def test_apache_kafka_serves_partition_files_written_by_minikafka(
+    written: tuple[Path, Any],
+) -> None:
     """A broker with topics of the same names gets the files instead of its own."""
     data, stored = written
     with RestartableKafka(config=CONFIG) as kafka:

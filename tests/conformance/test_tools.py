@@ -367,7 +367,7 @@ def clusters() -> Iterator[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("script", SCRIPTS, ids=lambda script: script.__name__)
-def test_tool_prints_the_same(
+def test_kafka_tool_prints_the_same_as_with_apache_kafka(
     script: Callable[[Shell], None], tools: Tools, clusters: tuple[str, str], tmp_path: Path
 ) -> None:
     """Exit status, standard output and errors are equal, apart from names and measurements."""

@@ -123,7 +123,8 @@ def _results(servers: str) -> list[Any]:
     return found
 
 
-def test_unusual_requests_get_the_same(clusters: tuple[str, str]) -> None:
-    """Codes, messages and the ACLs that were created, found and deleted."""
+def test_unusual_acl_requests_get_the_same_responses_as_from_apache_kafka(
+    clusters: tuple[str, str],
+) -> None:
     expected, found = map(_results, clusters)
     assert found == expected

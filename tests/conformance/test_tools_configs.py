@@ -121,10 +121,9 @@ SCRIPTS: list[Callable[[Shell], None]] = [
 
 
 @pytest.mark.parametrize("script", SCRIPTS, ids=lambda script: script.__name__)
-def test_config_tool_prints_the_same(
+def test_kafka_configs_prints_the_same_as_with_apache_kafka(
     script: Callable[[Shell], None], tools: Tools, clusters: tuple[str, str], tmp_path: Path
 ) -> None:
-    """Exit status, standard output and errors are equal."""
     shells = [Shell(tools, servers, tmp_path) for servers in clusters]
     for shell in shells:
         script(shell)

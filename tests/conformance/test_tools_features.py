@@ -23,10 +23,9 @@ def _settle(s: Shell, name: str, level: int) -> None:
         continue
 
 
-def test_levels_change_with_the_tool(
+def test_kafka_features_prints_the_same_as_with_apache_kafka(
     tools: Tools, clusters: tuple[str, str], tmp_path: Path
 ) -> None:
-    """Exit status, standard output and errors are equal."""
     shells = [Shell(tools, servers, tmp_path) for servers in clusters]
     for s in shells:
         s.run("kafka-features describe")

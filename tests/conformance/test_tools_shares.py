@@ -76,10 +76,9 @@ def dead_letters(s: Shell) -> None:
 @pytest.mark.parametrize(
     "script", [share_groups, dead_letters], ids=lambda script: script.__name__
 )
-def test_tool_prints_the_same(
+def test_share_group_tool_prints_the_same_as_with_apache_kafka(
     script: Callable[[Shell], None], tools: Tools, clusters: tuple[str, str], tmp_path: Path
 ) -> None:
-    """Exit status, standard output and errors are equal, apart from names and measurements."""
     shells = [Shell(tools, servers, tmp_path) for servers in clusters]
     for shell in shells:
         script(shell)
