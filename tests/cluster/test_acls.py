@@ -45,7 +45,7 @@ async def codes(cluster: AsyncCluster) -> list[int]:
 
 
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
-async def test_controller_gets_user_and_address_of_the_client(
+async def test_forwarded_request_is_authorized_with_the_clients_principal_and_host(
     transport: Literal["memory", "tcp"],
 ) -> None:
     """Two of three brokers forward the request; their own permissions do not count."""

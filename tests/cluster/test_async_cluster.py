@@ -55,8 +55,7 @@ async def test_client_reads_back_what_it_wrote() -> None:
         assert (result.high_watermark, result.log_start_offset) == (2, 0)
 
 
-async def test_offsets_are_found_by_place_and_by_time() -> None:
-    """-2 is the earliest, -1 the latest offset; a time finds the first record not older."""
+async def test_list_offsets_finds_earliest_latest_and_by_timestamp() -> None:
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("orders")
         client = cluster.client()
@@ -70,7 +69,6 @@ async def test_offsets_are_found_by_place_and_by_time() -> None:
 
 
 async def test_producer_ids_are_never_given_twice() -> None:
-    """Each call gets an id of its own."""
     async with AsyncCluster(brokers=1) as cluster:
         client = cluster.client()
         given = [(await client.init_producer_id()).producer_id for _ in range(3)]
@@ -105,8 +103,7 @@ async def test_replication_runs_over_tcp_as_well() -> None:
         assert logs[0] == logs[1] == logs[2]
 
 
-async def test_brokers_on_tcp_do_not_talk_where_clients_do() -> None:
-    """A client's heartbeat in a broker's name is turned away, and the brokers' own arrive."""
+async def test_client_listener_rejects_broker_heartbeats() -> None:
     async with AsyncCluster(brokers=2, transport="tcp") as cluster:
         host, port = cluster.bootstrap_servers.split(",")[0].split(":")
         reader, writer = await asyncio.open_connection(host, int(port))
@@ -118,8 +115,7 @@ async def test_brokers_on_tcp_do_not_talk_where_clients_do() -> None:
         await writer.wait_closed()
 
 
-async def test_replicas_are_three_unless_said() -> None:
-    """None takes three replicas, or as many as there are brokers, or the config's number."""
+async def test_replication_factor_defaults_to_three_unless_configured() -> None:
     async with AsyncCluster(brokers=3) as cluster:
         await cluster.create_topic("default")
         await cluster.create_topic("one", replication_factor=1)
@@ -130,8 +126,7 @@ async def test_replicas_are_three_unless_said() -> None:
         assert len(cluster.describe("configured", 0).replicas) == 2
 
 
-async def test_topic_is_refused_with_kafkas_code() -> None:
-    """A topic that the controller refuses raises the controller's error code."""
+async def test_invalid_topic_creation_raises_kafkas_error_code() -> None:
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("orders")
         refused = {}
@@ -155,7 +150,6 @@ async def test_topic_is_refused_with_kafkas_code() -> None:
 
 
 async def test_deleted_topic_is_gone_everywhere() -> None:
-    """After delete_topic no broker knows it, and it can be made anew, empty."""
     async with AsyncCluster(brokers=3) as cluster:
         await cluster.create_topic("orders")
         await cluster.client().produce("orders", 0, [b"a"])
@@ -213,7 +207,6 @@ async def test_port_in_use_leaves_nothing_running() -> None:
 
 
 async def test_closed_cluster_refuses_connections() -> None:
-    """After close no broker listens on its port."""
     async with AsyncCluster(brokers=2) as cluster:
         addresses = cluster.bootstrap_servers.split(",")
     assert len(addresses) == 2
@@ -245,8 +238,7 @@ def test_bad_arguments_are_refused_before_anything_starts() -> None:
         AsyncCluster(port=65_535)
 
 
-async def test_client_is_told_what_is_wrong_by_code() -> None:
-    """Unknown partitions and offsets beyond the end raise Kafka's codes."""
+async def test_invalid_client_call_raises_kafkas_error_code() -> None:
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("orders")
         client = cluster.client()
@@ -260,8 +252,7 @@ async def test_client_is_told_what_is_wrong_by_code() -> None:
             await client.produce("orders", 0, [])
 
 
-async def test_only_a_seed_makes_two_clusters_alike() -> None:
-    """A topic's id tells it from its namesake in another cluster, unless the seed is the same."""
+async def test_topic_ids_repeat_only_with_the_same_seed() -> None:
 
     async def topic_id(seed: int | None) -> object:
         async with AsyncCluster(brokers=1, seed=seed) as cluster:

@@ -109,7 +109,7 @@ def client(address: str) -> Iterator[RawClient]:
         "two batches",
     ],
 )
-def test_bad_produce_gets_its_code_and_appends_nothing(
+def test_invalid_produce_returns_an_error_code_and_appends_nothing(
     client: RawClient,
     bystander: Bystander,
     topic: str,
@@ -117,7 +117,6 @@ def test_bad_produce_gets_its_code_and_appends_nothing(
     records: bytes,
     code: int,
 ) -> None:
-    """The partition's answer holds Kafka's code, and the next good record the next offset."""
     answer = produce(client, topic, partition, records)
     assert (int(answer.error_code), answer.base_offset) == (code, -1)
     bystander.works()
@@ -133,16 +132,14 @@ def test_bad_produce_gets_its_code_and_appends_nothing(
     ],
     ids=["unknown topic", "unknown partition", "offset beyond the end", "negative offset"],
 )
-def test_bad_fetch_gets_its_code(
+def test_invalid_fetch_returns_an_error_code_and_no_records(
     client: RawClient, topic: str, partition: int, offset: int, code: int
 ) -> None:
-    """The partition's answer holds Kafka's code and no records."""
     answer = fetch(client, topic, partition, offset)
     assert (int(answer.error_code), bytes(answer.records or b"")) == (code, b"")
 
 
-def test_bad_list_offsets_gets_its_code(client: RawClient) -> None:
-    """A partition that does not exist is unknown to ListOffsets too."""
+def test_list_offsets_rejects_an_unknown_partition(client: RawClient) -> None:
     wanted = {"partition_index": 7, "timestamp": -1, "current_leader_epoch": -1}
     topics = [{"name": "honest", "partitions": [wanted]}]
     answer = client.send(LIST_OFFSETS, 7, replica_id=-1, isolation_level=0, topics=topics)
@@ -150,8 +147,7 @@ def test_bad_list_offsets_gets_its_code(client: RawClient) -> None:
 
 
 @pytest.mark.parametrize("api", [PRODUCE, FETCH])
-def test_topic_id_that_nobody_has_is_unknown(client: RawClient, api: int) -> None:
-    """Where topics go by id, a wrong id is UNKNOWN_TOPIC_ID (KIP-516)."""
+def test_nonexistent_topic_id_returns_unknown_topic_id(client: RawClient, api: int) -> None:
     topic_id = uuid.UUID(int=0xBAD)
     code: Any
     if api == PRODUCE:
@@ -177,14 +173,12 @@ def test_unknown_version_of_api_versions_is_answered_in_version_0(client: RawCli
 
 
 @pytest.mark.parametrize("data", SPOILT.values(), ids=SPOILT.keys())
-def test_spoilt_frame_closes_the_connection(address: str, data: bytes) -> None:
-    """The broker gives no answer and closes, without waiting for more."""
+def test_malformed_frame_closes_the_connection(address: str, data: bytes) -> None:
     assert closes_unprompted(address, data)
 
 
 @pytest.mark.parametrize("size", [0, 3, 4, 20, 99])
-def test_truncated_frame_ends_with_its_connection(address: str, size: int) -> None:
-    """A client that leaves in the middle of a frame is let go, unanswered."""
+def test_truncated_frame_gets_no_response(address: str, size: int) -> None:
     assert closes(address, framed(header(METADATA, 1), bytes(100))[:size])
 
 

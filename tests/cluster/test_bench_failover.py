@@ -35,8 +35,7 @@ def failover(tmp_path):
         for c in CLIENTS
     ],
 )
-def test_killed_leader_takes_what_it_alone_acknowledged(failover, client):
-    """With acks=1 acknowledged records are lost; with acks=all none."""
+def test_killed_leader_loses_records_with_acks_1_but_not_with_acks_all(failover, client):
     one, every = failover(client, "--acks=1,all", "--rate=200")
     assert (one["lost"] > 0, every["lost"]) == (True, 0)
     for row in (one, every):
@@ -67,8 +66,9 @@ def check(failover, fault, target, client, *options, virtual=False):
     ("fault", "target", "client", "virtual"),
     [("kill", "both", "confluent", False), ("cut", "controller", "aiokafka", True)],
 )
-def test_writes_go_on_without_leader_and_controller(failover, fault, target, client, virtual):
-    """Another controller first, then another leader, then the client's next write."""
+def test_writes_resume_after_leader_and_controller_failover(
+    failover, fault, target, client, virtual
+):
     check(failover, fault, target, client, virtual=virtual)
 
 
@@ -76,8 +76,9 @@ def test_writes_go_on_without_leader_and_controller(failover, fault, target, cli
 @pytest.mark.parametrize("client", CLIENTS)
 @pytest.mark.parametrize("target", TARGETS)
 @pytest.mark.parametrize("fault", ["kill", "power", "pause", "isolate", "cut-in", "cut-out"])
-def test_whole_matrix_loses_nothing_and_goes_on(failover, fault, target, client):
-    """Each fault of each broker under each client."""
+def test_no_combination_of_fault_target_and_client_loses_records_with_acks_all(
+    failover, fault, target, client
+):
     check(failover, fault, target, client)
 
 

@@ -36,8 +36,7 @@ def refused(capsys: pytest.CaptureFixture[str]) -> Refused:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_signal_ends_it_in_order(number: signal.Signals, tmp_path: Path) -> None:
-    """One line when it is in its cluster; after a signal exit code 0, silence, free directory."""
+def test_signal_shuts_the_broker_down_cleanly(number: signal.Signals, tmp_path: Path) -> None:
     (port,) = free_ports(1)
     for _ in range(2):
         with BrokerProcess(1, f"1@{HOST}:{port}", data=tmp_path / "d") as broker:
@@ -48,8 +47,7 @@ def test_signal_ends_it_in_order(number: signal.Signals, tmp_path: Path) -> None
             socket.create_connection((host, int(listens)))
 
 
-def test_broker_without_its_quorum_says_so_and_ends_with_one_line(refused: Refused) -> None:
-    """It gives up when initial.broker.registration.timeout.ms is over."""
+def test_broker_exits_with_an_error_if_it_cannot_register_in_time(refused: Refused) -> None:
     (port,) = free_ports(1)
     arguments = ("--voters", f"1@{HOST}:{port}", "--node-id", "7", "--listen", f"{HOST}:0")
     timeout = ("--set", "initial.broker.registration.timeout.ms=300")
@@ -58,10 +56,9 @@ def test_broker_without_its_quorum_says_so_and_ends_with_one_line(refused: Refus
     assert line.startswith("minikafka broker: not registered within 0.3 s")
 
 
-def test_what_cannot_be_had_is_one_line_and_an_exit_code(
+def test_unusable_port_or_data_directory_gives_a_one_line_error(
     tmp_path: Path, refused: Refused
 ) -> None:
-    """A port in use, a directory in use, a directory that is a file, another broker's."""
     (port,) = free_ports(1)
     voters = ("--voters", f"1@{HOST}:{port}")
     (tmp_path / "file").write_text("", "utf-8")

@@ -19,8 +19,9 @@ PROGRAM = str(ROOT / "tests" / "support" / "program_with_mistake.py")
 
 @pytest.mark.client
 @pytest.mark.slow
-def test_program_is_checked(capsys: pytest.CaptureFixture[str]) -> None:
-    """The input topic is the one that the program reads, and the output the one it writes."""
+def test_check_detects_the_topics_of_a_program_and_reports_its_loss(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
     program = ["--", sys.executable, PROGRAM, "commit-first"]
     assert main(["check", "--records", "12", "--seed", "0", "--json", *program]) == 1
@@ -52,7 +53,6 @@ def test_program_that_cannot_be_checked_exits_with_2(
     complaint: str,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """One line has the reason."""
     limit = ["--start-timeout", "0.1"] if "sleep" in arguments else []
     assert main(["check", *limit, *arguments]) == 2
     assert complaint in capsys.readouterr().err

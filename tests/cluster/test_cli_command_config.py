@@ -63,7 +63,7 @@ def run(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> Run:
 
 
 @pytest.mark.parametrize(("listener", "mechanism"), WAYS)
-def test_commands_reach_each_listener(
+def test_commands_work_with_each_security_protocol_and_mechanism(
     listener: str,
     mechanism: str,
     cluster: Cluster,
@@ -71,7 +71,6 @@ def test_commands_reach_each_listener(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """They create a topic, write to it and read from it."""
     settings = cluster.client_settings("java", listener=listener, mechanism=mechanism)
     topic = f"{listener}.{mechanism}".lower()
     assert run(settings, "topics", "create", topic, "--partitions", "2") == (0, "", "")
@@ -84,10 +83,9 @@ def test_commands_reach_each_listener(
     assert run(settings, *arguments) == (0, "one coffee\n", "")
 
 
-def test_file_as_people_write_it(
+def test_command_config_accepts_bom_crlf_continuations_and_relative_paths(
     cluster: Cluster, tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """With a byte-order mark, line ends of Windows, blanks, several lines, and relative paths."""
     settings = cluster.client_settings("java", listener="SASL_SSL")
     Path(tmp_path, "ca.pem").write_bytes(Path(settings["ssl.truststore.location"]).read_bytes())
     lines = [
@@ -129,10 +127,9 @@ def test_file_as_people_write_it(
         ("SASL_SSL", "SASL_PLAINTEXT", "set security.protocol=SASL_PLAINTEXT"),
     ],
 )
-def test_wrong_protocol(
+def test_wrong_security_protocol_error_suggests_the_right_one(
     client: str, listener: str, message: str, cluster: Cluster, run: Run
 ) -> None:
-    """The error names the protocol to set."""
     servers = {"bootstrap.servers": cluster.addresses(listener)}
     settings = cluster.client_settings("java", listener=client) | servers
     code, out, err = run(settings, "topics", "list")
@@ -141,8 +138,9 @@ def test_wrong_protocol(
 
 
 @pytest.mark.parametrize("mechanism", MECHANISMS)
-def test_wrong_password(mechanism: str, cluster: Cluster, run: Run) -> None:
-    """The error has the broker's reason and names the setting."""
+def test_wrong_password_error_names_the_jaas_setting(
+    mechanism: str, cluster: Cluster, run: Run
+) -> None:
     settings = cluster.client_settings("java", listener="SASL_SSL", mechanism=mechanism)
     settings["sasl.jaas.config"] = settings["sasl.jaas.config"].replace("secret", "wrong")
     code, _, err = run(settings, "topics", "list")
@@ -151,8 +149,7 @@ def test_wrong_password(mechanism: str, cluster: Cluster, run: Run) -> None:
     assert "check username and password in sasl.jaas.config" in err
 
 
-def test_mechanism_that_the_broker_lacks(run: Run) -> None:
-    """The error lists those of the broker."""
+def test_unsupported_sasl_mechanism_error_lists_the_enabled_ones(run: Run) -> None:
     config = {"sasl.enabled.mechanisms": "SCRAM-SHA-512"}
     with Cluster(1, config, security="sasl_plaintext") as cluster:
         settings = cluster.client_settings("java", mechanism="PLAIN")
@@ -162,8 +159,9 @@ def test_mechanism_that_the_broker_lacks(run: Run) -> None:
     assert err.endswith(" has: SCRAM-SHA-512")
 
 
-def test_certificate_for_another_host(tmp_path: Path, run: Run) -> None:
-    """It is refused, unless the settings accept every name."""
+def test_certificate_for_another_host_is_refused_unless_verification_is_off(
+    tmp_path: Path, run: Run
+) -> None:
     files = TlsFiles(tmp_path)
     config = {"ssl.keystore.location": files.issue("broker", "kafka.example")}
     trusted = {"ssl.truststore.location": str(files.ca_file)}
@@ -176,8 +174,9 @@ def test_certificate_for_another_host(tmp_path: Path, run: Run) -> None:
         assert run(settings | trusted | any_name, "topics", "list") == (0, "", "")
 
 
-def test_certificate_that_is_not_trusted(tmp_path: Path, cluster: Cluster, run: Run) -> None:
-    """The error names the setting of the truststore."""
+def test_untrusted_certificate_error_names_the_truststore_setting(
+    tmp_path: Path, cluster: Cluster, run: Run
+) -> None:
     other = {"ssl.truststore.location": str(TlsFiles(tmp_path).ca_file)}
     settings = cluster.client_settings("java", listener="SSL") | other
     code, _, err = run(settings, "topics", "list")
@@ -186,7 +185,8 @@ def test_certificate_that_is_not_trusted(tmp_path: Path, cluster: Cluster, run: 
 
 
 @pytest.mark.parametrize("file", ["gone.properties", "."])
-def test_file_that_cannot_be_read(file: str, capfd: pytest.CaptureFixture[str]) -> None:
-    """The error names the option."""
+def test_unreadable_command_config_is_a_usage_error(
+    file: str, capfd: pytest.CaptureFixture[str]
+) -> None:
     assert main(["topics", "list", "--command-config", file]) == 2
     assert f"cannot read --command-config {file}: " in capfd.readouterr().err

@@ -44,10 +44,9 @@ def started(variables: Mapping[str, str]) -> Iterator[str]:
 
 
 @pytest.mark.long
-def test_controller_gets_no_partitions(
+def test_controller_only_node_gets_no_partitions(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A controller and a broker in two containers: clients see only the broker."""
     quorum, port = free_ports(2)
     both = {
         "KAFKA_CONTROLLER_QUORUM_VOTERS": f"0@127.0.0.1:{quorum}",
@@ -111,7 +110,7 @@ def test_single_node_without_a_volume_is_in_memory(
         ("1@a:9093,2@b:9093", ("orders",), "", None),
     ],
 )
-def test_volume_keeps_the_logs(
+def test_container_with_a_volume_runs_as_a_cluster_or_a_single_node(
     voters: str,
     topics: tuple[str, ...],
     file: str,
@@ -145,7 +144,7 @@ def test_volume_keeps_the_logs(
         ({}, "3.3", "UNKNOWN_TOPIC_OR_PARTITION"),
     ],
 )
-def test_new_topic_has_the_error_of_its_kind_of_broker(
+def test_auto_created_topic_error_differs_between_zookeeper_and_kraft(
     variables: dict[str, str], version: str | None, error: str
 ) -> None:
     """Programs that were written for a broker with ZooKeeper retry only after its error."""

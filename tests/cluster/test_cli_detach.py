@@ -66,7 +66,7 @@ def test_failed_start_shows_its_error_and_exit_code(shop: Project) -> None:
     assert "cannot listen on" in err
 
 
-def test_process_with_the_id_of_a_killed_cluster_is_left_alone(shop: Project) -> None:
+def test_down_does_not_kill_a_process_that_reused_the_clusters_pid(shop: Project) -> None:
     shop.up("--brokers 1")
     process = cluster_process(shop)
     process.kill()

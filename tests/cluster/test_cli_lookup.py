@@ -76,7 +76,7 @@ def test_http_api_in_the_environment_leads_to_its_brokers_and_registry(
         assert subjects(other.schema_registry_url) == ["orders-value"]
 
 
-def test_options_precede_the_environment_and_that_precedes_the_project(
+def test_options_override_the_environment_which_overrides_the_project(
     default: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with project_in(tmp_path / "shop") as shop:

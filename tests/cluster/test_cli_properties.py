@@ -107,7 +107,7 @@ def _brokers_at(port: int) -> Sequence[Any]:
     return asyncio.run(asked())
 
 
-def test_up_takes_the_file_of_a_server(tmp_path: Path) -> None:
+def test_up_accepts_kafkas_server_properties(tmp_path: Path) -> None:
     """The listener for clients is that of broker 1; one line lists what has no effect."""
     port, quorum = free_ports(2)
     file = written(tmp_path / "server.properties", SERVER, port=port, quorum=quorum)
@@ -127,7 +127,7 @@ def test_up_takes_the_file_of_a_server(tmp_path: Path) -> None:
     ("command", "lines"),
     [(("up", "--brokers", "1", "--http-port", "off"), ["http=off"]), (("broker",), [])],
 )
-def test_file_of_a_container_has_a_listener_for_the_host(
+def test_container_properties_advertise_internal_and_external_listeners(
     command: tuple[str, ...], lines: list[str], tmp_path: Path
 ) -> None:
     """Clients in other containers get `kafka`, and clients on the host get `localhost`."""
@@ -154,8 +154,7 @@ def test_options_replace_settings_of_the_file(tmp_path: Path) -> None:
         assert str(port) not in servers
 
 
-def test_broker_is_its_own_controller(tmp_path: Path) -> None:
-    """A node with both roles needs no option but the file, and keeps its data in log.dirs."""
+def test_combined_node_starts_from_properties_alone(tmp_path: Path) -> None:
     port, quorum = free_ports(2)
     path = tmp_path / "server.properties"
     file = written(path, SERVER, port=port, quorum=quorum)

@@ -31,7 +31,7 @@ def run(*arguments: str, **more: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-def test_command_gets_addresses_streams_and_its_exit_code() -> None:
+def test_run_passes_addresses_streams_and_the_exit_code_through() -> None:
     """Only the command writes to stdout, and its options are its own."""
     program = (
         "import json, os, socket, sys, urllib.request as u;"
@@ -77,8 +77,7 @@ def test_signals_reach_the_command_while_the_cluster_runs() -> None:
         assert process.wait() == 128 + signal.SIGUSR1
 
 
-def test_missing_program_has_the_exit_code_of_a_shell() -> None:
-    """One line names it."""
+def test_missing_program_exits_with_127() -> None:
     done = run("--brokers", "1", "--", "no-such-program")
     assert (done.returncode, done.stdout) == (127, "")
     assert done.stderr.startswith("minikafka run: cannot start no-such-program: ")
@@ -108,7 +107,7 @@ def test_input_is_read_back_with_the_settings_for_sasl(tmp_path: Path) -> None:
     assert json.loads(done.stdout).items() >= record.items()
 
 
-def test_variables_of_an_image_give_the_command_the_listener_of_this_machine() -> None:
+def test_run_from_env_gives_the_command_the_host_listener() -> None:
     """One node with the id 0, whose first listener is for other containers."""
     inside, outside = free_ports(2)
     done = subprocess.run(
@@ -152,10 +151,9 @@ def test_variables_of_an_image_give_the_command_the_listener_of_this_machine() -
         (["--defaults", "real", "x"], "defaults must be 'minikafka' or 'kafka'"),
     ],
 )
-def test_mistakes_get_one_line(
+def test_invalid_run_option_gives_a_one_line_error(
     arguments: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Nothing starts."""
     assert main(["run", *arguments]) == 2
     (line,) = capsys.readouterr().err.splitlines()
     assert line.startswith("minikafka run: ")

@@ -35,10 +35,9 @@ def running() -> Iterator[str]:
 
 
 @pytest.mark.slow
-def test_running_cluster_is_shown_broken_and_mended(
+def test_status_and_fault_commands_control_a_running_cluster(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Lines into a pipe; a refusal is one line with Kafka's name, and exit code 1."""
 
     def said(*arguments: str, code: int = 0) -> str:
         assert main(list(arguments)) == code

@@ -34,8 +34,9 @@ def client(cluster, monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["avro", "protobuf", "json"])
-def test_records_go_both_ways(kind, cluster, client, cli, stdin):
-    """`consume` prints what Confluent wrote, and Confluent reads that line from `produce`."""
+def test_produce_and_consume_interoperate_with_confluent_serializers(
+    kind, cluster, client, cli, stdin
+):
     from google.protobuf.api_pb2 import Method
 
     value, name, plain = {"name": "é"}, f"{kind}-value", '{"type": "object"}'
@@ -61,7 +62,7 @@ def test_records_go_both_ways(kind, cluster, client, cli, stdin):
     assert read(cluster.records(kind)[1].value, context(kind)) == value
 
 
-def test_file_is_registered_for_keys_and_values(cluster, client, cli, stdin):
+def test_schema_file_is_registered_for_keys_and_values(cluster, client, cli, stdin):
     """The input has a byte-order mark, CRLF, an empty line and a tombstone."""
     stdin(b'\xef\xbb\xbf{"name": "k"}|{"name": "v"}\r\n\r\n{"name": "k"}|null\r\n')
     schemas = ("--schema", "note.avsc", "--key-schema", "note.avsc", "--key-separator", "|")
@@ -79,7 +80,7 @@ def test_file_is_registered_for_keys_and_values(cluster, client, cli, stdin):
     assert cli("consume", "files", *ALL)[1].count('{"name":"more"}') == 2
 
 
-def test_line_that_does_not_fit_ends_the_command_after_the_lines_before(cluster, cli, stdin):
+def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, stdin):
     """The error has no control character of the line."""
     stdin(b'{"name": "a"}\n' + json.dumps({EVIL: 1}).encode() + b'\n{"name": "c"}\n')
     code, _, errors = cli("produce", "wrong", "--schema", "note.avsc")
@@ -98,14 +99,12 @@ def test_line_that_does_not_fit_ends_the_command_after_the_lines_before(cluster,
         (("--key-schema", "note.avsc"), "needs --key-separator"),
     ],
 )
-def test_wrong_option_gets_one_line(options, message, cli):
-    """No input is read."""
+def test_invalid_schema_option_gives_a_one_line_error(options, message, cli):
     code, _, errors = cli("produce", "options", *options)
     assert (code, message in errors, errors.count("\n")) == (2, True, 1)
 
 
-def test_registry_that_refuses_or_is_down_gets_one_line(cluster, cli, stdin):
-    """The password is in the URL, and in no message."""
+def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
     stdin(b'{"name": "a"}')
     cluster.set_schema_registry_users({"app": "s3cret"})
     url = cluster.schema_registry_url.replace("//", "//app:s3cret@")

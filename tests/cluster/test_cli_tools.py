@@ -75,8 +75,9 @@ def test_topic_is_created_listed_described_and_deleted(
     assert "tools.life" not in cli("topics", "list")[1].splitlines()
 
 
-def test_refusal_is_one_line_with_kafkas_name(cli: Callable[..., tuple[int, str, str]]) -> None:
-    """A command that the cluster refuses prints one line and exits with code 1."""
+def test_broker_error_is_printed_in_one_line_with_its_kafka_name(
+    cli: Callable[..., tuple[int, str, str]],
+) -> None:
     code, out, err = cli("topics", "delete", "tools.missing")
     assert (code, out) == (1, "")
     assert err.startswith("minikafka topics delete: UNKNOWN_TOPIC_OR_PARTITION")
@@ -84,13 +85,12 @@ def test_refusal_is_one_line_with_kafkas_name(cli: Callable[..., tuple[int, str,
 
 
 @pytest.mark.parametrize("compression", ["none", "gzip", "snappy", "lz4", "zstd"])
-def test_lines_in_are_lines_out(
+def test_produced_lines_are_consumed_unchanged_with_each_codec(
     compression: str,
     cluster: Cluster,
     cli: Callable[..., tuple[int, str, str]],
     stdin: Callable[[bytes], None],
 ) -> None:
-    """Two thousand lines come back, in order, with every codec."""
     topic = f"tools.lines.{compression}"
     cluster.create_topic(topic)
     lines = "".join(f"line {number}\n" for number in range(2_000))
@@ -117,10 +117,9 @@ def test_keys_and_headers_arrive_and_a_key_has_one_partition(
     assert len({partition for _, partition in places}) > 1
 
 
-def test_consume_stops_after_so_many_and_shows_all_of_a_record(
+def test_consume_honors_max_messages_and_prints_all_fields_as_json(
     cluster: Cluster, cli: Callable[..., tuple[int, str, str]]
 ) -> None:
-    """`--max-messages` counts records; JSON lines hold every field."""
     cluster.create_topic("tools.json", partitions=2)
     given = Record("", 0, 0, 1_234, b"k", None, (("h", b"v"),))
     cluster.client().produce("tools.json", 1, [given, b"second"])
@@ -137,21 +136,19 @@ def test_consume_stops_after_so_many_and_shows_all_of_a_record(
     }
 
 
-def test_consume_begins_at_the_end_unless_told(
+def test_consume_starts_at_the_latest_offset_by_default(
     cluster: Cluster, cli: Callable[..., tuple[int, str, str]]
 ) -> None:
-    """Without `--from-beginning`, what is there already is not printed."""
     cluster.create_topic("tools.latest")
     cluster.client().produce("tools.latest", 0, [b"old"])
     assert cli("consume", "tools.latest", "--exit-at-end") == (0, "", "")
 
 
-def test_partition_that_is_not_there_is_said(
+def test_nonexistent_partition_is_an_error(
     cluster: Cluster,
     cli: Callable[..., tuple[int, str, str]],
     stdin: Callable[[bytes], None],
 ) -> None:
-    """A partition number beyond the topic's is refused, not waited for."""
     cluster.create_topic("tools.partitions", partitions=2)
     code, _, err = cli("consume", "tools.partitions", "--partition", "2", "--exit-at-end")
     assert code == 1
@@ -163,8 +160,7 @@ def test_partition_that_is_not_there_is_said(
 
 
 @pytest.mark.parametrize("how", ["signal", "closed pipe"])
-def test_endless_consume_ends_without_a_word(how: str, cluster: Cluster) -> None:
-    """Ctrl-C, or a reader that has seen enough, ends it with exit code 0 and no traceback."""
+def test_consume_exits_quietly_on_ctrl_c_or_a_closed_pipe(how: str, cluster: Cluster) -> None:
     topic = f"tools.endless.{how.partition(' ')[0]}"
     cluster.create_topic(topic)
     client = cluster.client()
@@ -188,10 +184,9 @@ def test_endless_consume_ends_without_a_word(how: str, cluster: Cluster) -> None
 
 
 @pytest.mark.parametrize("security", ["ssl", "sasl_plaintext"])
-def test_secured_listener_needs_another_address(
+def test_plaintext_command_on_a_secured_listener_suggests_a_plaintext_one(
     security: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """The commands connect without TLS and SASL, and the error names the listener to use."""
     with Cluster(1, security=security) as secured:
         assert main(["topics", "list", "-b", secured.bootstrap_servers]) == 1
     assert "use the address of a PLAINTEXT listener" in capfd.readouterr().err
@@ -257,7 +252,7 @@ def test_partition_of_a_dump_applies_only_to_its_own_topic(
         ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
     ],
 )
-def test_doubtful_input_is_not_sent_in_silence(
+def test_suspicious_produce_input_gives_a_warning_or_an_error(
     cli: Cli, stdin: Callable[[bytes], None], form: str, data: bytes, code: int, message: str
 ) -> None:
     stdin(data)

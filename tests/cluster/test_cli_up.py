@@ -1,4 +1,4 @@
-"""`minikafka up` as a process: its two lines, its end, its refusals."""
+"""`minikafka up` as a process: its output, its shutdown and its errors."""
 
 from __future__ import annotations
 
@@ -40,8 +40,7 @@ def lines_of(process: subprocess.Popen[str]) -> list[str]:
     return [process.stdout.readline().rstrip("\n") for _ in range(2)]
 
 
-def test_ctrl_c_ends_it_in_order() -> None:
-    """Two lines when all is ready; after a signal exit code 0, silence, and free ports."""
+def test_ctrl_c_shuts_the_cluster_down_cleanly() -> None:
     with up("--port", "0", "--brokers", "2", "--http-port", "off") as process:
         first, second = lines_of(process)
         name, _, servers = first.partition("=")
@@ -57,8 +56,7 @@ def test_ctrl_c_ends_it_in_order() -> None:
             socket.create_connection(address)
 
 
-def test_topics_are_there_before_the_first_line() -> None:
-    """The requested topics exist by the time that `up` prints its first line."""
+def test_topics_exist_before_up_prints_its_addresses() -> None:
     with up("--port", "0", "--topic", "orders:6:2", "--topic", "plain") as process:
         servers = lines_of(process)[0].partition("=")[2]
         described = subprocess.run(
@@ -91,7 +89,6 @@ def test_port_in_use_is_one_line_and_exit_code_1() -> None:
 
 
 def test_topic_that_is_refused_is_one_line_and_exit_code_1() -> None:
-    """If the controller refuses a topic, `up` prints Kafka's error name and exits."""
     with up("--port", "0", "--brokers", "1", "--topic", "orders:1:2") as process:
         output, complaints = process.communicate()
     assert (process.returncode, output) == (1, "")
@@ -119,7 +116,6 @@ def test_second_line_is_the_url_of_the_http_api() -> None:
 
 
 def test_http_port_in_use_is_refused_where_it_was_asked_for() -> None:
-    """One line and exit code 1; the default gives way to a free port, and says so."""
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -131,8 +127,7 @@ def test_http_port_in_use_is_refused_where_it_was_asked_for() -> None:
     assert complaints == f"minikafka up: {said}; --http-port 0 picks a free port\n"
 
 
-def test_default_http_port_gives_way() -> None:
-    """Of two clusters without options for it, one has 8080 at most, and both have an API."""
+def test_default_http_port_falls_back_to_a_free_one() -> None:
     with up("--port", "0", "--brokers", "1") as one, up("--port", "0", "--brokers", "1") as two:
         urls = [lines_of(process)[1] for process in (one, two)]
         two.send_signal(signal.SIGTERM)
@@ -152,10 +147,9 @@ def test_default_http_port_gives_way() -> None:
         (("--host", "0.0.0.0", "--advertised-host", "kafka.test"), "kafka.test"),
     ],
 )
-def test_clients_are_told_an_address_they_can_reach(
+def test_wildcard_address_is_never_advertised(
     arguments: tuple[str, ...], advertised: str
 ) -> None:
-    """Nobody can connect to the address of every interface, so it is never advertised."""
     with up("--brokers", "1", "--port", "0", *arguments) as process:
         first, _ = lines_of(process)
     (host, port), *others = parse_bootstrap_servers(first.removeprefix("bootstrap.servers="))
@@ -163,8 +157,7 @@ def test_clients_are_told_an_address_they_can_reach(
     assert port > 0
 
 
-def test_import_of_a_log_directory(tmp_path: Path) -> None:
-    """The records of Apache Kafka are there."""
+def test_up_imports_an_apache_kafka_log_directory(tmp_path: Path) -> None:
     unpack_kafka_data(tmp_path)
     with up(
         "--port", "0", "--http-port", "off", "--brokers", "1", "--import", f"{tmp_path}/stopped"

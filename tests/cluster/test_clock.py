@@ -44,7 +44,7 @@ async def test_all_replicas_have_deleted_expired_records_when_advance_returns() 
         assert [each.log_start_offset for each in states] == [1, 1, 1]
 
 
-async def test_new_records_are_not_as_old_as_the_clock_is_ahead() -> None:
+async def test_record_written_after_a_clock_advance_gets_its_full_retention() -> None:
     """Their timestamps come from clients, whose clocks have not moved."""
     async with AsyncCluster(3) as cluster:
         client = cluster.client()
@@ -69,8 +69,7 @@ async def test_paused_follower_does_not_hold_up_an_advance() -> None:
             await cluster.clock.advance(minutes=2)
 
 
-def test_synchronous_cluster_has_the_same_clock() -> None:
-    """It blocks until the brokers are done."""
+def test_synchronous_cluster_can_advance_its_clock() -> None:
     with Cluster(brokers=1) as cluster:
         cluster.create_topic("orders", config={"retention.ms": 3_600_000})
         cluster.client().produce("orders", 0, [b"old"])
@@ -81,13 +80,11 @@ def test_synchronous_cluster_has_the_same_clock() -> None:
 
 
 def test_clock_of_a_cluster_that_is_not_started_is_refused() -> None:
-    """As its other properties are."""
     with pytest.raises(RuntimeError, match="the cluster is not started"):
         _ = AsyncCluster().clock
 
 
-async def test_time_passes_over_http() -> None:
-    """Bad times get a 400 that says what is wrong."""
+async def test_clock_can_be_advanced_over_http() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders", config={"retention.ms": 60_000})
         await api.cluster.client().produce("orders", 0, [b"old"])

@@ -49,7 +49,7 @@ def send_until_closed(cluster: Cluster, data: bytes) -> None:
         ({"security": "sasl_plaintext"}, frame(3, 4), "Metadata", "during SASL handshake"),
     ],
 )  # fmt: skip
-def test_reason_is_recorded_and_reported_once(
+def test_reason_for_closing_a_connection_is_recorded_and_reported_once(
     options: dict[str, str], data: bytes, api: str, reason: str
 ) -> None:
     """A client that connects again does not fill the report."""
@@ -64,8 +64,7 @@ def test_reason_is_recorded_and_reported_once(
         assert failure_report(cluster).count(reason) == 1
 
 
-def test_request_on_an_expired_login() -> None:
-    """Kafka closes the connection without a response."""
+def test_request_on_an_expired_sasl_session_closes_the_connection() -> None:
     login = frame(17, 1, b"\0\5PLAIN") + frame(36, 0, b"\0\0\0\x0b\0app\0secret")
     config = {"connections.max.reauth.ms": 600_000}
     with Cluster(1, config, security="sasl_plaintext") as cluster, connected(cluster) as client:
@@ -80,15 +79,14 @@ def test_request_on_an_expired_login() -> None:
         )
 
 
-def test_limit_of_connections() -> None:
-    """The broker has read nothing of the connection."""
+def test_connection_over_the_per_ip_limit_is_closed_and_recorded() -> None:
     with Cluster(1, {"max.connections.per.ip": 1}) as cluster, connected(cluster):
         send_until_closed(cluster, b"")
         assert "max.connections.per.ip" in cluster.requests[-1].closed
 
 
 @pytest.mark.client
-def test_rejected_request_without_response_is_one_entry() -> None:
+def test_rejected_acks_0_produce_is_recorded_once() -> None:
     """With acks=0, the closed connection is the only sign of an error."""
     with Cluster(1) as cluster:
         cluster.create_topic("orders", config={"max.message.bytes": 100})

@@ -1,4 +1,4 @@
-"""A compacted topic as users have it: forced, read by clients, taken over by who comes later."""
+"""Forced compaction of a topic, as clients and new replicas see it."""
 
 from __future__ import annotations
 
@@ -27,8 +27,7 @@ async def test_compacted_topic_keeps_the_newest_value_of_each_key() -> None:
         assert len(logs) == 1
 
 
-async def test_replica_that_comes_later_copies_a_compacted_log() -> None:
-    """With its gaps: a broker that had nothing has what the others have."""
+async def test_new_replica_copies_a_compacted_log_with_its_gaps() -> None:
     async with AsyncCluster(brokers=3, seed=1) as cluster:
         await cluster.create_topic("state", replication_factor=1, config=COMPACTED)
         for number in range(6):
@@ -41,8 +40,7 @@ async def test_replica_that_comes_later_copies_a_compacted_log() -> None:
         assert len(logs) == 1
 
 
-async def test_other_topics_are_not_compacted() -> None:
-    """A topic that is only deleted from keeps its records; one that is not there is named."""
+async def test_compact_rejects_an_uncompacted_or_unknown_topic() -> None:
     async with AsyncCluster(brokers=1, seed=1) as cluster:
         await cluster.create_topic("events")
         for topic, code in (
@@ -54,8 +52,7 @@ async def test_other_topics_are_not_compacted() -> None:
             assert refused.value.code is code
 
 
-def test_cluster_without_asyncio_compacts() -> None:
-    """The same, from a test that is no coroutine."""
+def test_synchronous_cluster_can_compact_a_topic() -> None:
     with Cluster(brokers=1, seed=1) as cluster:
         cluster.create_topic("state", config=COMPACTED)
         cluster.client().produce("state", 0, [(b"k", b"1"), (b"k", b"2")])

@@ -175,7 +175,7 @@ def own_ports() -> list[int]:
 
 
 @pytest.mark.parametrize("seed", range(300))
-def test_nothing_acknowledged_is_missing(
+def test_one_damaged_file_loses_no_acknowledged_record(
     seed: int, tmp_path: Path, own_ports: list[int]
 ) -> None:
     """Clients find everything, each replica gets its records back, and no process ends."""

@@ -51,7 +51,9 @@ def test_each_of_kafkas_default_values_is_accepted() -> None:
 
 @pytest.mark.parametrize("kind", ["consumer", "share", "streams"])
 @pytest.mark.parametrize(("rest", "kafkas"), [("heartbeat", 5000), ("assignment", 1000)])
-def test_lower_bound_brings_kafkas_default_back(kind: str, rest: str, kafkas: int) -> None:
+def test_raised_minimum_interval_restores_kafkas_default_interval(
+    kind: str, rest: str, kafkas: int
+) -> None:
     """A cluster starts with each bound that Kafka accepts."""
     with Cluster(1, {f"group.{kind}.min.{rest}.interval.ms": 700}) as kafka:
         assert (
@@ -61,8 +63,7 @@ def test_lower_bound_brings_kafkas_default_back(kind: str, rest: str, kafkas: in
 
 
 @pytest.mark.parametrize("name", ["node.id", "broker.id"])
-def test_broker_0_leads_fails_and_returns(name: str) -> None:
-    """The first broker gets the first rack, is the controller, and has a successor."""
+def test_broker_with_id_0_can_lead_crash_and_rejoin(name: str) -> None:
     with Cluster(3, {name: 0}, racks=["a", "b", "c"]) as kafka:
         assert (kafka.brokers, kafka.controller()) == ((0, 1, 2), 0)
         assert kafka._cluster._brokers.configs[0].broker_rack == "a"

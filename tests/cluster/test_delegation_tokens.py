@@ -6,8 +6,7 @@ from minikafka import Cluster
 from tests.support.token_conversation import ANSWERS, CONFIG, USERS, conversation
 
 
-def test_answers_are_those_of_kafka() -> None:
-    """From the creation of a token to the login with a deleted one, at a broker that forwards."""
+def test_delegation_token_responses_match_apache_kafka() -> None:
     config = {**CONFIG, "connection.failed.authentication.delay.ms": 1}
     with Cluster(2, config, security="sasl_plaintext", users=USERS) as cluster:
         other = 2 if cluster.controller() == 1 else 1

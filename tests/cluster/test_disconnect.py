@@ -46,8 +46,7 @@ async def only_the_named_connection_ends(cluster, how, disconnect):
 
 
 @pytest.mark.parametrize("how", ["close", "reset"])
-async def test_on_sockets_from_python(how):
-    """Another client keeps its connection, too."""
+async def test_disconnect_closes_only_the_named_clients_connection(how):
     async with AsyncCluster(2) as cluster:
         audit = await connected(cluster, "audit")
 
@@ -59,8 +58,7 @@ async def test_on_sockets_from_python(how):
         audit[1].close()
 
 
-async def test_from_the_command_line_over_http(capsys):
-    """A client that does not exist is one line."""
+async def test_disconnect_command_works_over_http(capsys):
     async with AsyncCluster(2) as cluster, HttpServer(cluster, port=0) as server:
 
         async def command(*words):
@@ -120,8 +118,7 @@ async def closed_when_idle(cluster):
     ("body", "config"),
     [(silent_connections, {}), (closed_when_idle, {"connections.max.idle.ms": 1000})],
 )
-def test_idle_connections_on_sockets_and_in_a_simulation(body, config):
-    """The same body passes in both."""
+def test_idle_connections_are_dropped_or_closed_on_sockets_and_in_simulation(body, config):
 
     async def on_sockets():
         async with AsyncCluster(2, config) as cluster:
@@ -134,8 +131,7 @@ def test_idle_connections_on_sockets_and_in_a_simulation(body, config):
     assert sim.run(scenario, seed=1, brokers=2, config=config).error is None
 
 
-def test_only_a_whole_idle_time_closes_a_connection():
-    """Requests keep it open, and so does `clock.advance`; it ends one second after the last one."""
+def test_requests_reset_the_idle_timeout_and_clock_advances_do_not_trigger_it():
 
     async def scenario(s):
         streams = await connected(s.cluster, "shop")
@@ -153,7 +149,7 @@ def test_only_a_whole_idle_time_closes_a_connection():
 
 
 @pytest.mark.parametrize(("how", "word"), [("close", "closed"), ("reset", "reset")])
-def test_in_a_simulation_and_its_story(how, word):
+def test_disconnect_works_in_a_simulation_and_appears_in_its_story(how, word):
     """The name of the client's host stands for the client."""
 
     async def scenario(s):

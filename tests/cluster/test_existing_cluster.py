@@ -14,7 +14,9 @@ from tests.support.portable_suite import PORTABLE
 OPTIONS = ("-p", "no:anyio", "--asyncio-mode=auto", "-rs")
 
 
-def test_same_tests_pass_here_and_there(pytester: pytest.Pytester) -> None:
+def test_same_tests_pass_on_an_embedded_and_an_existing_cluster(
+    pytester: pytest.Pytester,
+) -> None:
     """An existing cluster keeps its data; tests that need a fault or config are skipped."""
     pytester.makepyfile(PORTABLE)
     pytester.runpytest_inprocess(*OPTIONS).assert_outcomes(passed=8, failed=1)
@@ -55,8 +57,10 @@ def test_unmet(kafka, n):
 """
 
 
-def test_workers_and_markers_that_the_cluster_cannot_serve(pytester: pytest.Pytester) -> None:
-    """Workers would share topics, so there are none. A marker is fulfilled, or its test skipped."""
+def test_existing_cluster_disables_xdist_and_skips_unsatisfiable_markers(
+    pytester: pytest.Pytester,
+) -> None:
+    """Workers would share the cluster's topics."""
     pytester.makepyfile(MARKED)
     with Cluster(brokers=1) as cluster:
         cluster.create_topic("before")
@@ -142,8 +146,7 @@ def test_named_user(kafka):
 
 
 @pytest.mark.long
-def test_secured_cluster(pytester: pytest.Pytester) -> None:
-    """`--kafka-command-config` has the settings, also those of the clients in the tests."""
+def test_kafka_command_config_connects_to_a_secured_cluster(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(SECURED)
     with Cluster(1, security="sasl_ssl") as cluster:
         pytester.runpytest_inprocess(*OPTIONS).assert_outcomes(passed=2)
@@ -161,7 +164,7 @@ def test_secured_cluster(pytester: pytest.Pytester) -> None:
         result.stdout.fnmatch_lines(["*name a file with the settings*--kafka-command-config*"])
 
 
-def test_run_keeps_the_modules_that_it_imports(pytester: pytest.Pytester) -> None:
+def test_nested_pytest_run_keeps_imported_modules(pytester: pytest.Pytester) -> None:
     """Later tests would otherwise get a second copy of each."""
     pytester.makepyfile(test_it="import sched\ndef test_it(): pass")
     sys.modules.pop("sched", None)
@@ -169,8 +172,7 @@ def test_run_keeps_the_modules_that_it_imports(pytester: pytest.Pytester) -> Non
     assert ("sched" in sys.modules, "test_it" in sys.modules) == (True, False)
 
 
-def test_settings_are_checked_first(pytester: pytest.Pytester) -> None:
-    """The errors are those of the command line."""
+def test_invalid_kafka_command_config_is_a_usage_error(pytester: pytest.Pytester) -> None:
     pytester.path.joinpath("client.properties").write_text("security.protocol=TLS")
     for file, message in {
         "gone": "*cannot read gone: No such file*",

@@ -88,8 +88,9 @@ async def test_crashed_leader_is_replaced_and_comes_back(
 
 
 @both
-async def test_power_takes_what_a_kill_leaves(transport: Transport) -> None:
-    """A leader alone with a record comes back with it, or without, as its page cache did."""
+async def test_unflushed_records_survive_a_kill_but_not_a_power_loss(
+    transport: Transport,
+) -> None:
     for mode in ("kill", "power"):
         async with cluster_of(transport, **{"broker.session.timeout.ms": 60_000}) as cluster:
             await cluster.create_topic("orders")
@@ -146,8 +147,7 @@ async def test_logs_are_flushed_after_flush_ms() -> None:
         assert cluster.records("orders", 0) == []
 
 
-async def test_kill_resets_connections_and_power_is_silence() -> None:
-    """A dead process's kernel says so at once; a dark machine says nothing until it is back."""
+async def test_kill_resets_connections_but_power_loss_leaves_them_hanging() -> None:
     async with cluster_of("tcp") as cluster:
         killed, first = await connected(cluster, 3)
         await cluster.crash(3)
@@ -169,8 +169,7 @@ async def test_kill_resets_connections_and_power_is_silence() -> None:
 
 
 @both
-async def test_paused_broker_hears_and_says_nothing_and_goes_on(transport: Transport) -> None:
-    """Clients wait, the controller fences it; resumed, it answers what came meanwhile."""
+async def test_paused_broker_responds_only_after_it_resumes(transport: Transport) -> None:
     async with cluster_of(transport) as cluster:
         await cluster.create_topic("orders")
         reader, writer = await connected(cluster, 2)
@@ -213,8 +212,7 @@ async def test_isolated_leader_is_replaced_and_acknowledges_nothing(
         assert values(cluster) == [b"counts"]
 
 
-async def test_controller_that_is_cut_off_is_named_no_longer() -> None:
-    """Both may think that they lead for a moment: the later epoch counts, also after the heal."""
+async def test_isolated_controller_is_replaced_and_stays_replaced_after_heal() -> None:
     async with cluster_of("memory") as cluster:
         first = cluster.controller()
         assert first is not None
@@ -227,8 +225,7 @@ async def test_controller_that_is_cut_off_is_named_no_longer() -> None:
         assert cluster.controller() == second
 
 
-async def test_what_cannot_be_is_refused() -> None:
-    """A broker that is down does not crash, one that is up is not started, nobody is paused."""
+async def test_fault_with_an_invalid_broker_state_or_mode_is_refused() -> None:
     async with cluster_of("memory") as cluster:
         await cluster.crash(3, "power")
         with pytest.raises(RuntimeError, match="broker 3 is not running"):

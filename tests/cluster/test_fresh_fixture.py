@@ -43,10 +43,9 @@ def addresses() -> Iterator[list[str]]:
 
 
 @pytest.mark.parametrize("number", range(3))
-def test_fresh_cluster_takes_and_returns_records(
+def test_fixture_cluster_starts_empty_and_leaks_no_resources(
     kafka: Cluster, addresses: list[str], number: int
 ) -> None:
-    """A topic of this name exists nowhere yet; what is produced to it is what it holds."""
     addresses += kafka.bootstrap_servers.split(",")
     kafka.create_topic("orders")
     config = {"bootstrap.servers": kafka.bootstrap_servers}

@@ -27,8 +27,7 @@ def fits(answer: Answer, route_name: str) -> Any:
     return answer.value
 
 
-async def test_state_is_shown_as_described() -> None:
-    """Cluster, brokers, topics, one topic: leaders, ISR, and where each replica stands."""
+async def test_cluster_broker_and_topic_responses_match_their_schemas() -> None:
     async with serving(3) as api:
         made = fits(
             await api.post(
@@ -56,8 +55,7 @@ async def test_state_is_shown_as_described() -> None:
         assert all(log["log_bytes"] > 60 for log in partition["logs"])
 
 
-async def test_topic_is_created_once_and_deleted_once() -> None:
-    """A second time is a conflict, and then it is not there."""
+async def test_repeated_topic_creation_is_409_and_repeated_deletion_is_404() -> None:
     async with serving() as api:
         topic = {"name": "orders", "replication_factor": None}
         assert (await api.post("/v1/topics", topic)).status == 201
@@ -80,10 +78,9 @@ async def test_topic_is_created_once_and_deleted_once() -> None:
         ({}, "INVALID_REQUEST"),
     ],
 )
-async def test_topic_that_kafka_refuses_is_refused_by_its_name(
+async def test_invalid_topic_is_400_with_kafkas_error_name(
     topic: dict[str, Any], name: str
 ) -> None:
-    """The controller's own error, or one of the API where it never gets there."""
     async with serving() as api:
         assert (await api.post("/v1/topics", topic)).error == (400, name)
 
@@ -124,8 +121,7 @@ async def test_records_come_back_as_they_were_sent_in_messagepack() -> None:
         assert record["headers"] == [{"key": "h", "value": b"1"}]
 
 
-async def test_what_http_writes_a_kafka_client_reads() -> None:
-    """It is the same log."""
+async def test_kafka_consumer_reads_a_record_produced_over_http() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         await api.post(RECORDS, {"records": [{"key": "k", "value": "v"}]})
@@ -151,16 +147,14 @@ async def test_fetch_waits_for_a_record_and_is_woken_by_it() -> None:
         assert [each["value"] for each in (await polling).value["records"]] == ["late"]
 
 
-async def test_fetch_behind_the_end_is_out_of_range() -> None:
-    """By Kafka's name, as everything that a broker refuses."""
+async def test_fetch_beyond_the_log_end_is_out_of_range() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         answer = await api.get(f"{RECORDS}?offset=7&max_wait_ms=0")
         assert answer.error == (400, "OFFSET_OUT_OF_RANGE")
 
 
-async def test_producer_numbers_go_into_the_batch_as_they_are() -> None:
-    """Id, epoch and sequence of an idempotent producer lie in the log."""
+async def test_producer_id_epoch_and_sequence_are_stored_in_the_batch() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         producer = fits(await api.post("/v1/producers"), "init_producer")
@@ -174,8 +168,7 @@ async def test_producer_numbers_go_into_the_batch_as_they_are() -> None:
         assert int.from_bytes(header[53:57], "big") == 0
 
 
-async def test_too_few_in_sync_replicas_refuse_acks_all_by_name() -> None:
-    """503 and NOT_ENOUGH_REPLICAS: it may be tried again."""
+async def test_acks_all_below_min_isr_is_503_not_enough_replicas() -> None:
     async with serving(3, FAST) as api:
         await api.cluster.create_topic("orders", config={"min.insync.replicas": 3})
         leader = api.cluster.leader("orders", 0)
@@ -188,15 +181,13 @@ async def test_too_few_in_sync_replicas_refuse_acks_all_by_name() -> None:
 
 
 async def test_acks_0_is_answered_without_an_offset() -> None:
-    """Nobody knows it."""
     async with serving() as api:
         await api.cluster.create_topic("orders")
         body = {"records": [{"value": "a"}], "acks": 0}
         assert (await api.post(RECORDS, body)).value["base_offset"] == -1
 
 
-async def test_acks_0_that_is_refused_is_no_matter_of_trying_again() -> None:
-    """Clients find their connection closed, and do not send it again: 409, without a reason."""
+async def test_rejected_acks_0_produce_is_a_non_retriable_409() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders", config={"max.message.bytes": 100})
         body = {"records": [{"value": "a" * 200}], "acks": 0}
@@ -222,8 +213,9 @@ async def broker_state(api: Api, broker: int) -> str:
         ("pause", "paused", "resume"),
     ],
 )
-async def test_broker_breaks_and_mends(way_out: str, down: str, way_in: str) -> None:
-    """Its state is answered, and another broker leads meanwhile."""
+async def test_broker_can_be_taken_down_and_brought_back_over_http(
+    way_out: str, down: str, way_in: str
+) -> None:
     async with serving(3, FAST) as api:
         await api.cluster.create_topic("orders")
         leader = api.cluster.leader("orders", 0)
@@ -245,8 +237,7 @@ def _action(name: str) -> str:
     return f"{name.replace('-', '_')}_broker"
 
 
-async def test_broker_that_is_up_is_not_started_and_an_unknown_one_not_found() -> None:
-    """Two starts at a time are one start and one conflict."""
+async def test_starting_a_running_broker_is_409_and_an_unknown_broker_is_404() -> None:
     async with serving(2) as api:
         assert (await api.post("/v1/brokers/9/crash")).error == (
             404,
@@ -306,8 +297,7 @@ async def test_links_are_cut_and_healed() -> None:
         assert fine.value == {}
 
 
-async def test_paused_leader_is_not_waited_for_without_end() -> None:
-    """504 and REQUEST_TIMED_OUT once the time given is over, and a little more."""
+async def test_request_to_a_paused_leader_times_out_with_504() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders")
         api.cluster.pause(1)
@@ -347,8 +337,7 @@ async def test_groups_show_their_offsets_and_lag() -> None:
         assert 'minikafka_group_lag{group="shop",topic="orders",partition="0"} 1' in metrics
 
 
-async def test_description_is_served_and_is_that_of_the_routes() -> None:
-    """The same document that the tests look at."""
+async def test_openapi_document_is_served_with_all_routes() -> None:
     async with serving() as api:
         answer = await api.get("/v1/openapi.json")
         assert len(answer.value["paths"]) == len({each.path for each in ROUTES})
@@ -356,7 +345,6 @@ async def test_description_is_served_and_is_that_of_the_routes() -> None:
 
 
 async def test_two_servers_may_serve_one_cluster() -> None:
-    """None is the cluster's own, and none is left when it ends."""
     async with AsyncCluster(1) as cluster, api_of(cluster) as one:
         async with api_of(cluster) as two:
             assert one.server.port != two.server.port

@@ -39,8 +39,7 @@ async def join(api: Api, key: ApiKey, version: int, more: Shape) -> None:
         )
 
 
-async def test_members_of_a_classic_group_are_shown_with_what_they_read() -> None:
-    """The assignment that its leader has sent around, in the client's own bytes."""
+async def test_classic_group_members_are_listed_with_their_assignments() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders", partitions=2)
         consumer = aiokafka.AIOKafkaConsumer(
@@ -71,10 +70,9 @@ async def test_members_of_a_classic_group_are_shown_with_what_they_read() -> Non
         ("share", ApiKey.SHARE_GROUP_HEARTBEAT, 1, {}),
     ],
 )
-async def test_members_of_newer_protocols_are_shown_alike(
+async def test_consumer_and_share_group_members_are_listed_with_their_assignments(
     kind: str, key: ApiKey, version: int, more: Shape
 ) -> None:
-    """One shape for the members of all three kinds of groups (KIP-848, KIP-932)."""
     async with serving(1, SHARE) as api:
         await api.cluster.create_topic("orders", partitions=2)
         member_id = "AAAAAAAAAAAAAAAAAAAAAQ"
@@ -113,8 +111,7 @@ async def test_transactions_are_shown_as_their_coordinator_sees_them() -> None:
         assert one["coordinator"] == 1
 
 
-async def test_transactions_of_a_broker_that_stands_still_are_missing() -> None:
-    """It is named, and not waited for."""
+async def test_transaction_list_reports_a_paused_broker_as_unanswered() -> None:
     async with serving(1) as api:
         api.cluster.pause(1)
         answer = fits(await api.get("/v1/transactions"), "transactions")

@@ -84,8 +84,7 @@ def test_protobuf_is_decoded_with_its_imports_and_its_path(served):
     assert found == ['{"source_context":{"file_name":"a"}}', '{"start":7}']
 
 
-def test_data_that_does_not_fit_has_an_error(served):
-    """Other data has no decoded form, and no data takes unlimited work."""
+def test_data_that_does_not_match_its_schema_gets_a_decoding_error(served):
 
     def framed(subject, schema, data):
         number = served[1].register_schema(subject, registry.Schema(json.dumps(schema), "AVRO"))
@@ -104,7 +103,7 @@ def test_data_that_does_not_fit_has_an_error(served):
         assert problem in record["decoded_value"]["error"]
 
 
-def test_cluster_without_schemas_gets_no_topic_for_them():
+def test_decoding_does_not_create_the_schemas_topic():
     """The console always asks for decoded records."""
     with Cluster(1) as kafka, HttpServer(kafka) as server:
         (record,) = shown((kafka, None, server.url), "plain", [b"\0\0\0\0\1a"])

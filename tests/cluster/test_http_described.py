@@ -140,7 +140,7 @@ def check(operation: Mapping[str, Any], answer: Answer) -> None:
 
 
 async def mended(api: Api) -> None:
-    """Brokers are up again, links healed, and the topic that is known is there."""
+    """Restart the broker, heal the links and recreate the known topic."""
     await api.post("/v1/network/heal")
     await api.post("/v1/brokers/1/resume")
     await api.post("/v1/brokers/1/start")
@@ -168,8 +168,7 @@ async def asked(drawn: list[tuple[Mapping[str, Any], str, str, dict[str, Any]]])
     suppress_health_check=[HealthCheck.too_slow, HealthCheck.data_too_large],
 )
 @given(drawn=st.lists(requests(), min_size=REQUESTS // 2, max_size=REQUESTS))
-def test_no_request_has_an_answer_that_is_not_described(
+def test_responses_to_random_requests_match_the_openapi_document(
     drawn: list[tuple[Mapping[str, Any], str, str, dict[str, Any]]],
 ) -> None:
-    """Hundreds of requests, sound and unsound: no 500, no status that is not in the description."""
     asyncio.run(asked(drawn))

@@ -39,8 +39,7 @@ async def wait_for(
     raise AssertionError("the stream has ended")
 
 
-async def test_election_is_told_as_it_happens() -> None:
-    """Hello, the topic, its watermark; then the broker, the new leader and the smaller ISR."""
+async def test_leader_election_is_streamed_as_events() -> None:
     async with serving(3, FAST) as api, api.session.get("/v1/events") as response:
         assert response.headers["Content-Type"] == "text/event-stream; charset=utf-8"
         stream = events(response)
@@ -59,8 +58,7 @@ async def test_election_is_told_as_it_happens() -> None:
         assert (await wait_for(stream, "heal"))["time_ms"] >= elected["time_ms"]
 
 
-async def test_offsets_of_all_replicas_are_told_instead_of_watermarks() -> None:
-    """To those who ask: first where all stand, then what has moved; others hear of neither."""
+async def test_offsets_option_streams_replica_offsets_instead_of_watermarks() -> None:
     async with serving(3) as api:
         await api.cluster.create_topic("orders")
         async with (
@@ -76,8 +74,7 @@ async def test_offsets_of_all_replicas_are_told_instead_of_watermarks() -> None:
             assert (await anext(plain))[0] == "watermark"
 
 
-async def test_links_that_are_cut_already_are_told_first() -> None:
-    """From and to, each once, until they are healed."""
+async def test_hello_event_lists_existing_network_cuts() -> None:
     async with serving(3) as api:
         for body in ({"a": [1], "b": [2, 3], "oneway": True}, {"a": [1], "b": [2]}):
             await api.post("/v1/network/partition", body)
@@ -118,8 +115,7 @@ async def test_past_events_come_before_hello() -> None:
             assert (await anext(events(response)))[0] == "hello"
 
 
-async def test_listeners_are_counted() -> None:
-    """One too many is told so; one that left makes room."""
+async def test_event_listeners_over_the_limit_are_refused() -> None:
     async with serving(limits=Limits(listeners=1)) as api:
         async with api.session.get("/v1/events") as first:
             await wait_for(events(first), "hello")
@@ -134,7 +130,7 @@ async def test_listeners_are_counted() -> None:
             await wait_for(events(second), "hello")
 
 
-async def test_listener_that_does_not_keep_up_is_let_go() -> None:
+async def test_slow_event_listener_is_disconnected() -> None:
     """A listener's queue is bounded, and its stream ends after the queued events."""
     listener = Listener()
     for number in range(feed.QUEUE_EVENTS_MAX + 5):

@@ -17,8 +17,7 @@ def fits(answer: Answer, route_name: str) -> None:
     checked(answer.value, route.answer, "the answer")
 
 
-async def test_fault_is_added_happens_and_is_listed() -> None:
-    """The request that it changed is listed, too."""
+async def test_fault_rule_added_over_http_fires_and_is_listed() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         rule = {"api": "produce", "error": "NOT_LEADER_OR_FOLLOWER", "nth": 1, "times": 2}
@@ -44,8 +43,7 @@ async def test_fault_is_added_happens_and_is_listed() -> None:
         assert errors == [["NOT_LEADER_OR_FOLLOWER"], []]
 
 
-async def test_impossible_faults_are_refused() -> None:
-    """With the reason; what does not exist is 404."""
+async def test_invalid_fault_rules_are_refused() -> None:
     async with serving() as api:
         answer = await api.post("/v1/faults", {"api": "Prodce", "drop": True})
         assert answer.error == (400, "INVALID_REQUEST")

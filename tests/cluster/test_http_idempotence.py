@@ -12,8 +12,7 @@ RECORDS = "/v1/topics/orders/partitions/0/records"
 
 
 @pytest.mark.parametrize("packed", [False, True], ids=["json", "msgpack"])
-async def test_request_that_comes_again_is_answered_and_written_once(packed: bool) -> None:
-    """With the offset of the first time; a gap in the sequences, and an old epoch, are refused."""
+async def test_retried_idempotent_produce_is_written_once(packed: bool) -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         producer: dict[str, Any] = (await api.post("/v1/producers")).value

@@ -1,4 +1,4 @@
-"""What the HTTP server does not let happen: strangers, pages, floods, and anything left behind."""
+"""The HTTP server rejects unauthorized and malformed requests, enforces limits and leaks nothing."""
 
 from __future__ import annotations
 
@@ -39,8 +39,7 @@ def request(text: str) -> bytes:
 
 
 @pytest.mark.parametrize("host", ["0.0.0.0", "::", "10.0.0.1", "kafka.test"])
-def test_others_are_let_in_only_with_a_token(host: str) -> None:
-    """An address that other machines reach wants one; loopback does not."""
+def test_non_loopback_address_requires_a_token(host: str) -> None:
     cluster = AsyncCluster(1)
     with pytest.raises(ValueError, match="needs a token on"):
         HttpServer(cluster, host=host)
@@ -49,8 +48,7 @@ def test_others_are_let_in_only_with_a_token(host: str) -> None:
         HttpServer(cluster, token=" ")
 
 
-async def test_stranger_gets_nothing_done() -> None:
-    """Another Host, another Origin, no token: 403 and 401, and the topic is not there."""
+async def test_foreign_host_foreign_origin_and_bad_token_are_rejected() -> None:
     async with serving(token="s3cret") as api:
         token = {"Authorization": "Bearer s3cret"}
         topic = {"name": "orders"}
@@ -65,8 +63,8 @@ async def test_stranger_gets_nothing_done() -> None:
         assert (await api.get("/v1/topics/orders", headers=token)).status == 404
 
 
-async def test_form_of_another_page_is_refused() -> None:
-    """Types that a page may post to anywhere are no types of a body here."""
+async def test_form_content_types_are_rejected() -> None:
+    """Any web page can post these types without a CORS preflight."""
     async with serving() as api:
         for content_type in ("text/plain", "application/x-www-form-urlencoded"):
             headers = {"Content-Type": content_type}
@@ -74,8 +72,7 @@ async def test_form_of_another_page_is_refused() -> None:
             assert answer.error == (415, "INVALID_REQUEST")
 
 
-async def test_no_answer_lets_a_browser_guess_keep_or_load() -> None:
-    """Headers of every answer, refusals included; no other origin is let in by CORS."""
+async def test_every_response_has_the_security_headers() -> None:
     async with serving() as api:
         for path in ("/v1/cluster", "/metrics", "/nope", "/v1/topics/%3Cscript%3E"):
             headers = (await api.get(path)).headers
@@ -107,8 +104,7 @@ async def test_body_that_is_too_large_is_refused_early() -> None:
         assert (await api.ask("POST", RECORDS, data=fine, headers=packed)).status == 200
 
 
-async def test_body_that_does_not_come_is_408() -> None:
-    """A client that promises ten bytes and sends two is not waited for."""
+async def test_incomplete_body_times_out_with_408() -> None:
     async with serving(limits=Limits(request_seconds=0.2)) as api:
         head = (
             f"POST {RECORDS} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 10\r\n"
@@ -117,22 +113,19 @@ async def test_body_that_does_not_come_is_408() -> None:
         assert (await raw(api, head.encode())).startswith(b"HTTP/1.1 408")
 
 
-async def test_connection_that_says_nothing_is_closed() -> None:
-    """Neither silence nor half a request holds one of the connections for ever."""
+async def test_connection_without_a_complete_request_is_closed() -> None:
     async with serving(limits=Limits(request_seconds=0.2)) as api:
         assert await raw(api, b"") == b""
         assert await raw(api, b"GET /v1/cluster HT") == b""
 
 
 async def test_idle_connection_is_closed() -> None:
-    """After an answer, too."""
     async with serving(limits=Limits(idle_seconds=0.2)) as api:
         answer = await raw(api, b"GET /v1/cluster HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
         assert answer.startswith(b"HTTP/1.1 200")
 
 
-async def test_one_connection_too_many_is_told_so() -> None:
-    """503 at once, and the others go on."""
+async def test_connection_over_the_limit_gets_503() -> None:
     async with serving(limits=Limits(connections=2)) as api:
         assert (await api.get("/v1/cluster")).status == 200
         _, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
@@ -156,10 +149,9 @@ async def test_one_connection_too_many_is_told_so() -> None:
     ],
     ids=["kafka", "version", "script", "header", "path", "length"],
 )
-async def test_what_is_no_http_is_400_and_silence(
+async def test_malformed_http_gets_400_and_is_neither_echoed_nor_logged(
     data: bytes, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    """It is refused without being shown, and whoever runs the cluster does not read of it."""
     async with serving() as api:
         answer = await raw(api, data)
     assert answer.startswith((b"HTTP/1.0 400", b"HTTP/1.1 400"))
@@ -186,16 +178,14 @@ async def test_what_is_no_http_is_400_and_silence(
         ("GET /v1/topics?%FF HTTP/1.1", 400),
     ],
 )
-async def test_odd_request_lines_have_plain_answers(line: str, status: int) -> None:
-    """No way of writing a path leads anywhere else."""
+async def test_unusual_request_lines_get_the_right_status(line: str, status: int) -> None:
     async with serving() as api:
         answer = await raw(api, request(line))
     assert answer.partition(b" ")[2].startswith(str(status).encode()), answer
 
 
 @needs_proc
-async def test_nothing_is_left_of_a_server() -> None:
-    """Idle connections, a long poll, a listener, a silent client: all end with it."""
+async def test_closed_server_leaks_no_sockets_or_tasks() -> None:
     async with AsyncCluster(1) as cluster:
         await cluster.create_topic("orders")
         await cluster.wait_until(lambda: True)
@@ -223,7 +213,7 @@ async def test_nothing_is_left_of_a_server() -> None:
 
 @needs_proc
 @pytest.mark.parametrize("turns", range(4))
-async def test_connection_accepted_at_the_end_is_closed_too(turns: int) -> None:
+async def test_connection_accepted_during_shutdown_is_closed(turns: int) -> None:
     """The server closes while asyncio is still making the connection."""
     async with AsyncCluster(1) as cluster, HttpServer(cluster) as server:
         await server.preload()
@@ -267,7 +257,6 @@ async def test_waiting_request_ends_with_its_connection() -> None:
 
 
 async def test_port_in_use_is_an_error_and_nothing_is_left() -> None:
-    """The caller hears of it as of any port."""
     async with AsyncCluster(1) as cluster, api_of(cluster) as one:
         other = HttpServer(cluster, port=one.server.port)
         with pytest.raises(OSError, match="in use"):
@@ -275,8 +264,7 @@ async def test_port_in_use_is_an_error_and_nothing_is_left() -> None:
         await other.close()
 
 
-async def test_address_is_written_as_a_url() -> None:
-    """IPv6 in brackets."""
+async def test_server_url_puts_ipv6_addresses_in_brackets() -> None:
     async with AsyncCluster(1) as cluster:
         assert HttpServer(cluster, host="::1", port=8080).url == "http://[::1]:8080"
         async with HttpServer(cluster) as server:
@@ -286,7 +274,6 @@ async def test_address_is_written_as_a_url() -> None:
 async def test_bug_in_a_handler_is_500_and_reported_to_the_loop(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """The client learns that it is not its fault, and no more; the process says what it was."""
     reported: list[dict[str, Any]] = []
     async with serving() as api:
         asyncio.get_running_loop().set_exception_handler(lambda _, it: reported.append(it))
@@ -317,7 +304,7 @@ async def test_error_outside_of_a_handler_is_500_and_reported_too(
     assert [type(each["exception"]) for each in reported] == [ZeroDivisionError]
 
 
-async def test_body_nested_very_deeply_is_an_ordinary_mistake() -> None:
+async def test_deeply_nested_body_is_400() -> None:
     """MessagePack can nest deeper than Python writes a value."""
     async with serving() as api:
         body = b"\x81\xa4name" + b"\x91" * 900 + b"\x01"
@@ -327,8 +314,7 @@ async def test_body_nested_very_deeply_is_an_ordinary_mistake() -> None:
         assert "the body.name must be" in answer.value["error"]["message"]
 
 
-async def test_client_that_waits_for_continue_gets_it() -> None:
-    """As curl does with large bodies; not if the body is refused anyway."""
+async def test_expect_100_continue_is_honored_unless_the_body_is_too_large() -> None:
     async with serving(limits=Limits(body_bytes=100)) as api:
         reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
         for size, line in ((15, b"HTTP/1.1 100"), (101, b"HTTP/1.1 413")):

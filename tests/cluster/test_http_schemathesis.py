@@ -31,12 +31,7 @@ PLAIN, CHANGING, KILLING = 200, 100, 20
 
 
 class Asker:
-    """Asks a cluster, and mends it after what breaks it.
-
-    Attributes:
-        calls: how many answers were held to the description.
-        whole: nothing has been broken yet, so that nothing is unavailable.
-    """
+    """Sends requests, counts them in `calls`, and repairs the cluster. `whole` means no fault yet."""
 
     def __init__(self, up: Up, checks: list[Any]) -> None:
         self.up = up
@@ -118,8 +113,7 @@ def prepared(library: Any) -> list[Any]:
 
 
 @pytest.mark.filterwarnings("default")
-def test_ten_thousand_requests_have_the_answers_that_are_described() -> None:
-    """No bug, no 5xx while nothing is broken, and no status, type or shape that is not described."""
+def test_schemathesis_responses_match_the_openapi_document() -> None:
     library = pytest.importorskip("schemathesis")
     checks = prepared(library)
     with running("--topic", "orders:2:3", config=SOON) as up:

@@ -113,8 +113,9 @@ async def test_text_is_found_as_the_console_shows_it(text: str, offsets: list[in
         assert [each["offset"] for each in found] == offsets
 
 
-async def test_slice_without_time_still_advances(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A request that uses up its time returns what it has, and the next one continues."""
+async def test_search_that_exceeds_its_time_slice_can_be_continued(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     size, stalls = record_search._size, [record_search.SLICE_SECONDS]
 
     def size_after_stall(record: Any) -> int:
@@ -132,8 +133,7 @@ async def test_slice_without_time_still_advances(monkeypatch: pytest.MonkeyPatch
         assert [record["offset"] for record in rest] == [0]
 
 
-async def test_search_goes_over_gaps_of_compaction() -> None:
-    """The window before the end grows until it has a record."""
+async def test_search_skips_compaction_gaps() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders", config={"cleanup.policy": "compact"})
         await api.cluster.produce("orders", [("a", "first")])
@@ -144,8 +144,7 @@ async def test_search_goes_over_gaps_of_compaction() -> None:
 
 
 @pytest.mark.client
-async def test_committed_records_only() -> None:
-    """Markers are no records; aborted and open transactions are left out on request."""
+async def test_read_committed_search_omits_aborted_and_open_transactions() -> None:
     from aiokafka import AIOKafkaProducer
 
     async with serving() as api:
@@ -184,8 +183,7 @@ async def test_partition_without_a_leader_is_named_and_the_others_are_read() -> 
         assert (await api.post(PATH, {"partition": 1})).error == (503, "LEADER_NOT_AVAILABLE")
 
 
-async def test_wrong_search_is_refused() -> None:
-    """No field is ignored."""
+async def test_invalid_search_request_is_refused() -> None:
     async with serving() as api:
         assert (await api.post(PATH, {})).status == 404
         await api.cluster.create_topic("orders")

@@ -72,8 +72,7 @@ async def test_consumer_continues_at_the_new_offset_and_prevents_a_reset() -> No
         assert (await reset(api, "earliest")).status == 200
 
 
-async def test_lag_is_sampled_without_a_listener() -> None:
-    """The samples have each lag that lasted."""
+async def test_lag_is_sampled_without_an_event_listener() -> None:
     async with serving() as api:
         await write(api)
         lags: list[int] = []
@@ -86,7 +85,7 @@ async def test_lag_is_sampled_without_a_listener() -> None:
         assert list(dict.fromkeys(lags)) == [10, 3]
 
 
-def test_lag_history_forgets_old_samples_and_guesses_none() -> None:
+def test_lag_history_drops_old_samples_and_skips_unknown_lag() -> None:
     """A partition without a leader has no lag, so the sum would be too low."""
     history = lag_history.LagHistory()
     history.add(0, [{"group_id": "old", "offsets": [{"lag": 1}]}])

@@ -34,8 +34,7 @@ async def test_connections_stay_only_with_keep_clients() -> None:
         writer.close()
 
 
-async def test_server_keeps_the_snapshots_that_are_used() -> None:
-    """A new snapshot replaces the one that was used least recently."""
+async def test_least_recently_used_snapshot_is_evicted() -> None:
     async with serving() as api:
         for _ in range(SNAPSHOTS_MAX):
             await api.post("/v1/snapshots")

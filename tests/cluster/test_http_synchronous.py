@@ -24,8 +24,7 @@ def ask(url: str, body: object = None) -> Any:
         return json.load(answer)
 
 
-def test_served_without_an_event_loop() -> None:
-    """A test without asyncio can open the console."""
+def test_http_server_works_with_a_synchronous_cluster() -> None:
     with Cluster(brokers=1) as cluster, HttpServer(cluster) as server:
         assert ask(f"{server.url}/v1/topics", {"name": "orders"})["name"] == "orders"
         body = {"acks": "all", "records": [{"value": "a"}]}
@@ -34,7 +33,7 @@ def test_served_without_an_event_loop() -> None:
         assert cluster.records("orders")[0].value == b"a"
 
 
-def test_served_from_another_event_loop() -> None:
+def test_synchronous_cluster_is_served_from_another_event_loop() -> None:
     """A notebook has a loop of its own."""
 
     async def statuses(cluster: Cluster) -> list[int]:
@@ -59,8 +58,7 @@ def test_cluster_closes_its_server() -> None:
         ask(server.url)
 
 
-def test_other_objects_are_refused() -> None:
-    """The error names the classes that work."""
+def test_http_server_rejects_the_wrong_kind_of_cluster() -> None:
     with pytest.raises(
         TypeError, match=r"^HttpServer needs an AsyncCluster or a Cluster, not 'h"
     ):

@@ -48,8 +48,9 @@ def files(folder: Path) -> dict[str, tuple[int, bytes]]:
 
 
 @pytest.mark.parametrize(("copy", "brokers"), [(RUNNING, 3), (CLEAN, 1), (CLEAN, 5)])
-async def test_topics_are_as_kafka_had_them(data: Path, copy: str, brokers: int) -> None:
-    """Records, start offsets, configs and committed offsets are the same, and DIR stays as it is."""
+async def test_import_preserves_records_configs_and_offsets(
+    data: Path, copy: str, brokers: int
+) -> None:
     before = files(data)
     async with AsyncCluster(brokers, import_from=data / copy) as cluster:
         stored = kafka_contents()
@@ -66,7 +67,7 @@ async def test_topics_are_as_kafka_had_them(data: Path, copy: str, brokers: int)
     assert files(data) == before
 
 
-async def test_imported_records_stay(data: Path) -> None:
+async def test_imported_records_and_offsets_do_not_expire(data: Path) -> None:
     """They are months old, and so are the offsets of the group."""
     async with AsyncCluster(import_from=data / CLEAN) as cluster:
         await cluster.clock.advance(days=30)
@@ -108,7 +109,7 @@ async def test_coordinator_ends_an_imported_transaction(data: Path) -> None:
         assert values == [b"committed", b"twice", b"later"]
 
 
-def test_partitions_alone(data: Path) -> None:
+def test_single_partition_directories_can_be_imported(data: Path) -> None:
     """Missing partitions are empty, and an open transaction is aborted: no coordinator knows it."""
     copies = [data / CLEAN / "payments-0", str(data / CLEAN / "orders-1")]
     for each in copies:
@@ -122,7 +123,7 @@ def test_partitions_alone(data: Path) -> None:
         assert [len(one.records("orders", each)) for each in (0, 1)] == [0, 51]
 
 
-async def test_of_several_copies_the_newest_counts(data: Path) -> None:
+async def test_import_picks_the_most_complete_replica(data: Path) -> None:
     """Users can name the log directories of all brokers."""
     (data / RUNNING / "orders-0" / LAST_SEGMENT).unlink()
     for order in ((RUNNING, CLEAN), (CLEAN, RUNNING)):
@@ -130,7 +131,9 @@ async def test_of_several_copies_the_newest_counts(data: Path) -> None:
             assert len(cluster.records("orders", 0)) == 51
 
 
-async def test_files_of_a_running_broker(data: Path, caplog: pytest.LogCaptureFixture) -> None:
+async def test_import_tolerates_the_unfinished_files_of_a_running_broker(
+    data: Path, caplog: pytest.LogCaptureFixture
+) -> None:
     """A torn end, unfinished compactions, and directories of deleted and moved partitions."""
     orders = data / RUNNING / "orders-0"
     with (orders / LAST_SEGMENT).open("ab") as log:
@@ -151,7 +154,9 @@ async def test_files_of_a_running_broker(data: Path, caplog: pytest.LogCaptureFi
 
 
 @pytest.mark.parametrize("written", [0, 12, 70], ids=["idle", "in a header", "in a batch"])
-async def test_preallocated_segment(data: Path, written: int) -> None:
+async def test_import_accepts_trailing_zeros_of_a_preallocated_segment(
+    data: Path, written: int
+) -> None:
     """With `log.preallocate`, zeros fill the active segment; zeros before a batch are damage."""
     last = data / RUNNING / "orders-0" / LAST_SEGMENT
     content = last.read_bytes()
@@ -174,8 +179,7 @@ async def test_advice_to_delete_a_damaged_file_loses_no_record(data: Path, name:
         assert len(cluster.records("orders", 0)) == 51
 
 
-async def test_what_cannot_be_imported(data: Path) -> None:
-    """The errors name the file and the fix."""
+async def test_import_refuses_damaged_files_old_formats_and_wrong_paths(data: Path) -> None:
     orders = data / CLEAN / "orders-0"
     middle = orders / "00000000000000000004.log"
     content = bytearray(middle.read_bytes())
@@ -196,8 +200,7 @@ async def test_what_cannot_be_imported(data: Path) -> None:
             AsyncCluster(import_from=source)
 
 
-async def test_records_in_tiered_storage_are_missing(data: Path) -> None:
-    """The log starts with the first segment in the directory, not where Kafka's log started."""
+async def test_imported_tiered_log_starts_at_its_first_local_segment(data: Path) -> None:
     for old in (data / CLEAN / "trimmed-0").glob("0000000000000000000[04].*"):
         old.unlink()
     starts = data / CLEAN / "log-start-offset-checkpoint"

@@ -32,8 +32,7 @@ def values(data, count=3):
         return [record.value for record in cluster.wait_for_records("orders", 1, PATIENCE_S)]
 
 
-def test_clean_start_elects_and_flushes_nothing_for_a_partition(tmp_path, monkeypatch):
-    """Leaders, epochs and ISRs stay, and the count of fsyncs is below that of the partitions."""
+def test_clean_restart_needs_no_election_or_fsync_per_partition(tmp_path, monkeypatch):
     flushes = []
     monkeypatch.setattr(os, "fsync", flushes.append)
 
@@ -55,8 +54,7 @@ def test_clean_start_elects_and_flushes_nothing_for_a_partition(tmp_path, monkey
     assert len(flushes) < 150
 
 
-def test_each_folder_can_be_emptied_in_turn(tmp_path):
-    """A voter keeps its vote, so the quorum outlasts any number of such days."""
+def test_records_survive_emptying_each_brokers_folder_in_turn(tmp_path):
     filled(tmp_path)
     for emptied in ("1", "2", "3", "12"):
         for broker in emptied:
@@ -172,7 +170,7 @@ def test_later_start_warns_about_options_that_stored_data_overrides(tmp_path, ca
     assert "__consumer_offsets was created with 5" in note
 
 
-def test_notes_after_ten_days_say_how_to_keep_records_and_offsets(
+def test_start_after_ten_days_suggests_configs_that_keep_records_and_offsets(
     tmp_path, caplog, monkeypatch
 ):
     """The test passes the configs that the notes name, and lets the brokers check often."""

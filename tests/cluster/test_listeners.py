@@ -59,16 +59,14 @@ async def test_an_ipv6_address_is_written_in_brackets() -> None:
 @needs_ipv6
 @pytest.mark.parametrize("host", ["::", ""])
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
-async def test_all_interfaces_are_those_of_both_families(host: str, transport: str) -> None:
-    """The port is the same for IPv4 and IPv6."""
+async def test_wildcard_host_listens_on_ipv4_and_ipv6(host: str, transport: str) -> None:
     async with AsyncCluster(2, host=host, transport=transport) as cluster:  # type: ignore[arg-type]
         first = cluster.bootstrap_servers.split(",")[0]
         port = int(first.removeprefix("localhost:"))
         assert await told("127.0.0.1", port) == await told("::1", port)
 
 
-async def test_config_has_the_addresses_of_the_broker() -> None:
-    """As in Kafka, where a broker cannot listen elsewhere; the configured port may be 0."""
+async def test_describe_configs_shows_the_actual_listener_addresses() -> None:
     config = {"listeners": "PLAINTEXT://127.0.0.1:0"}
     names = ["listeners", "advertised.listeners"]
     resource = {"resource_type": 4, "resource_name": "2", "configuration_keys": names}

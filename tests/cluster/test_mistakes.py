@@ -52,20 +52,17 @@ def test_malformed_request_object_fails(client: SyncClient) -> None:
 
 
 @pytest.mark.parametrize("acks", ["all", " ALL ", "-1", "1", -1, 1])
-def test_acks_are_those_of_kafkas_producers(client: SyncClient, acks: int | str) -> None:
-    """`all` is -1, and numbers may be text."""
+def test_produce_accepts_kafkas_spellings_of_acks(client: SyncClient, acks: int | str) -> None:
     assert client.produce("orders", 0, [b"a"], acks=acks).base_offset >= 0
 
 
 @pytest.mark.parametrize("acks", ["2", "", "none", True])
-def test_other_acks_are_refused(client: SyncClient, acks: Any) -> None:
-    """The error lists the valid values."""
+def test_invalid_acks_value_is_refused(client: SyncClient, acks: Any) -> None:
     with pytest.raises(ValueError, match=r"^acks must be 'all', -1, 0 or 1, not "):
         client.produce("orders", 0, [b"a"], acks=acks)
 
 
-def test_isolation_level_in_any_letter_case(cluster: Cluster, client: SyncClient) -> None:
-    """Some languages write it in upper case."""
+def test_isolation_level_is_case_insensitive(cluster: Cluster, client: SyncClient) -> None:
     level: Any = "READ_COMMITTED"
     client.produce("orders", 0, [b"a"])
     assert client.fetch("orders", 0, 0, isolation=level).records

@@ -53,8 +53,7 @@ async def test_partition_moves_to_a_new_broker_and_the_old_one_retires(
         await client.produce("t", 0, [b"11"])
 
 
-async def test_move_to_a_broker_that_is_cut_off_can_be_given_up() -> None:
-    """It waits for the new replica; given up, everything is as before."""
+async def test_reassignment_to_an_unreachable_broker_can_be_cancelled() -> None:
     async with AsyncCluster(4, CONFIG, seed=1) as cluster:
         await cluster.create_topic("t", replication_factor=2)
         before = cluster.describe("t", 0)
@@ -70,16 +69,14 @@ async def test_move_to_a_broker_that_is_cut_off_can_be_given_up() -> None:
         cluster.network.heal()
 
 
-async def test_controller_is_not_retired() -> None:
-    """`retire_broker` refuses the only voter and a broker that does not exist."""
+async def test_only_voter_or_unknown_broker_cannot_be_retired() -> None:
     async with AsyncCluster(2, CONFIG, seed=1) as cluster:
         for broker, message in ((1, "broker 1 is the only voter"), (7, "there is no broker 7")):
             with pytest.raises(ValueError, match=message):
                 await cluster.retire_broker(broker)
 
 
-def test_cluster_grows_and_shrinks_from_another_thread() -> None:
-    """The same names on the synchronous cluster; the id of one that left is not given again."""
+def test_synchronous_cluster_adds_and_retires_brokers_without_reusing_ids() -> None:
     with Cluster(1, CONFIG, seed=1) as cluster:
         cluster.create_topic("t")
         assert cluster.add_broker(rack="b") == 2

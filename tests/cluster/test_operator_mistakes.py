@@ -108,8 +108,7 @@ def own_ports():
         for n in range(len(MISTAKES) * 6)
     ],
 )
-def test_every_acknowledged_record_is_read(seed, tmp_path, own_ports):
-    """The offset of the group is there, too."""
+def test_operator_mistake_on_one_broker_loses_no_acknowledged_record(seed, tmp_path, own_ports):
     draws = Random(seed)
     mistake = list(MISTAKES)[seed % len(MISTAKES)]
     stops = draws.sample(REPLICAS, 3)

@@ -63,7 +63,7 @@ def brokers(tmp_path: Path) -> Iterator[dict[int, BrokerProcess]]:
 
 
 class Load:
-    """A producer with acks=all that never rests, and what it was promised."""
+    """A producer that writes continuously with acks=all, and tracks the acknowledged records."""
 
     def __init__(self, bootstrap: str) -> None:
         self.acknowledged: list[tuple[int, bytes]] = []
@@ -160,7 +160,6 @@ def in_sync(admin: AdminClient) -> list[set[int]]:
 def test_killed_controller_loses_nothing_and_comes_back(
     brokers: dict[int, BrokerProcess],
 ) -> None:
-    """Leader of metadata, of a partition, and follower; back over its files, it catches up."""
     bootstrap = ",".join([broker.bootstrap() for broker in brokers.values()])
     admin = AdminClient({"bootstrap.servers": bootstrap})
     for created in admin.create_topics([NewTopic("orders", PARTITIONS, 3)]).values():
@@ -202,8 +201,9 @@ def create_topic(address: str, partitions: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.skipif(not hasattr(psutil, "RLIMIT_FSIZE"), reason="limits the size of files")
-def test_full_disk_under_load_is_one_line(brokers: dict[int, BrokerProcess]) -> None:
-    """The fetcher of a follower meets the failed disk, too."""
+def test_full_disk_halts_a_follower_with_a_one_line_error(
+    brokers: dict[int, BrokerProcess],
+) -> None:
     address, *_ = [broker.bootstrap() for broker in brokers.values()]
     create_topic(address, 1)
     producer = Producer({"bootstrap.servers": address, "acks": 1, "log_level": 0})
@@ -224,7 +224,7 @@ def test_full_disk_under_load_is_one_line(brokers: dict[int, BrokerProcess]) -> 
 
 @pytest.mark.nightly
 @pytest.mark.skipif(not hasattr(signal, "SIGSTOP"), reason="pauses a process")
-def test_controller_without_the_metadata_halts_a_voter(
+def test_voter_halts_if_the_new_controller_has_lost_committed_metadata(
     brokers: dict[int, BrokerProcess], tmp_path: Path
 ) -> None:
     """Two voters with empty directories elect one of them, while the third is paused."""

@@ -26,7 +26,7 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Any]:
             yield existing
 
 
-def test_result_is_what_consumers_read(cluster: Any) -> None:
+def test_produce_returns_the_records_that_consumers_read(cluster: Any) -> None:
     """The records come in the order of the values, whatever their partitions."""
     written = cluster.produce(
         "orders", [(key, {"id": key}) for key in KEYS], headers={"a": "b"}
@@ -36,8 +36,7 @@ def test_result_is_what_consumers_read(cluster: Any) -> None:
     assert cluster.records("orders") == by_place
 
 
-def test_partition_is_given_or_chosen(cluster: Any) -> None:
-    """`client().produce` chooses as `produce` does."""
+def test_produce_uses_the_given_partition_or_that_of_the_key(cluster: Any) -> None:
     [keyed] = cluster.produce("orders", "tea", key="customer-7")
     result = cluster.client().produce("orders", None, "milk", key="customer-7")
     assert result.base_offset == 1
@@ -59,13 +58,12 @@ def test_many_values_need_not_fit_into_one_batch(cluster: Any) -> None:
     assert raised.value.code == ErrorCode.MESSAGE_TOO_LARGE
 
 
-def test_time_of_the_append_is_returned(cluster: Any) -> None:
-    """With LogAppendTime, the broker replaces the timestamp."""
+def test_produce_returns_the_log_append_time(cluster: Any) -> None:
     cluster.create_topic("stamped", config={"message.timestamp.type": "LogAppendTime"})
     assert cluster.produce("stamped", "tea") == cluster.records("stamped")
 
 
-def test_mistakes_write_nothing(cluster: Any) -> None:
+def test_invalid_produce_call_writes_nothing(cluster: Any) -> None:
     """All values are encoded before the first request."""
     with pytest.raises(TypeError, match=r"values\[1\] cannot be written"):
         cluster.produce("orders", ["tea", object()])
@@ -89,14 +87,12 @@ async def keys_meet_those_of_a_producer(cluster: AsyncCluster) -> None:
     assert [each.partition for each in written] == [each.partition for each in sent]
 
 
-async def test_keys_on_sockets() -> None:
-    """On an `AsyncCluster`."""
+async def test_keys_are_partitioned_like_a_real_producers_on_sockets() -> None:
     async with AsyncCluster(1) as cluster:
         await keys_meet_those_of_a_producer(cluster)
 
 
-def test_keys_in_a_simulation() -> None:
-    """On `s.cluster`."""
+def test_keys_are_partitioned_like_a_real_producers_in_a_simulation() -> None:
 
     async def scenario(s: sim.Simulation) -> None:
         await s.host("shop").spawn(keys_meet_those_of_a_producer(s.cluster))

@@ -10,8 +10,7 @@ from tests.conformance.raw_client import CLIENT_ID, RawClient
 LIST_GROUPS = 16
 
 
-def test_request_time_throttles_a_client() -> None:
-    """Each request takes some time, and this quota allows hardly any."""
+def test_request_percentage_quota_throttles_a_client() -> None:
     with Cluster(brokers=1) as cluster, RawClient.to(cluster.bootstrap_servers) as client:
         assert client.send(LIST_GROUPS, 4).throttle_time == timedelta(0)
         cluster.set_quotas(client_id=CLIENT_ID, request_percentage=1e-9)
@@ -19,7 +18,6 @@ def test_request_time_throttles_a_client() -> None:
 
 
 def test_advanced_clock_ends_the_wait_of_a_throttled_client() -> None:
-    """The wait is one of those that clients notice."""
     with Cluster(brokers=1) as cluster, RawClient.to(cluster.bootstrap_servers) as client:
         cluster.set_quotas(client_id=CLIENT_ID, controller_mutation_rate=0.001)
         topic = {"name": "a", "num_partitions": 1, "replication_factor": 1}

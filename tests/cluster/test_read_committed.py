@@ -21,7 +21,6 @@ def values(records: Sequence[Record]) -> list[bytes]:
 
 
 async def test_readers_of_committed_records_see_no_aborted_and_no_open_ones() -> None:
-    """One transaction is aborted, one is committed, and one goes on before a record of nobody."""
     async with AsyncCluster(brokers=1, config=CONFIG) as cluster:
         # A client gets the records of one segment, and this producer's are from 1970.
         await cluster.create_topic("t", partitions=1, config={"segment.ms": 2**62})

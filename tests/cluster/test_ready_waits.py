@@ -62,8 +62,7 @@ def test_wait_continues_while_the_leader_is_down() -> None:
         assert cluster.isr("orders", 0) == {1, 2, 3}
 
 
-async def test_wait_for_records_returns_them() -> None:
-    """It waits for a topic that does not exist yet, and a failure has the count."""
+async def test_wait_for_records_waits_for_the_topic_and_returns_its_records() -> None:
     async with AsyncCluster(brokers=1) as cluster:
         waiting = asyncio.create_task(cluster.wait_for_records("orders", 2))
         await asyncio.sleep(0)
@@ -94,7 +93,7 @@ async def test_group_shows_committed_offsets_and_lag() -> None:
         await cluster.wait_consumed("billing")
 
 
-async def test_missing_group_is_named() -> None:
+async def test_wait_timeout_names_a_missing_group() -> None:
     """A misspelt name would otherwise look like a slow application."""
     async with AsyncCluster(brokers=1) as cluster:
         for wait in (cluster.wait_for_group, cluster.wait_consumed):
@@ -102,7 +101,7 @@ async def test_missing_group_is_named() -> None:
                 await wait("biling", timeout=0)  # type: ignore[operator]
 
 
-async def test_wait_in_sync_names_who_is_missing() -> None:
+async def test_wait_in_sync_timeout_names_the_missing_replica() -> None:
     """A broker that is down is not in sync, even before the controller has noticed."""
     async with AsyncCluster(brokers=3) as cluster:
         await cluster.create_topic("orders")
@@ -127,7 +126,7 @@ async def test_failure_shows_own_topics_and_hides_internal_ones() -> None:
         ]
 
 
-async def test_blocking_wait_in_an_event_loop_says_so() -> None:
+async def test_timeout_of_a_blocking_wait_mentions_the_blocked_event_loop() -> None:
     """In a notebook or an async test the application stands still while `Cluster` waits."""
     with Cluster(brokers=1) as cluster:
         cluster.create_topic("orders")

@@ -77,8 +77,7 @@ async def test_error_for_a_whole_produce_request_writes_nothing() -> None:
         assert written(cluster) == []
 
 
-async def test_error_after_the_effect_hides_that_the_record_is_written() -> None:
-    """As after REQUEST_TIMED_OUT, the producer cannot know it."""
+async def test_error_injected_after_the_append_leaves_the_record_in_the_log() -> None:
     async with one_broker() as (cluster, client):
         cluster.faults.add(FaultRule("Produce", error="REQUEST_TIMED_OUT", after=True, times=1))
         assert await produce(client, 0) == {0: ErrorCode.REQUEST_TIMED_OUT}
@@ -86,8 +85,9 @@ async def test_error_after_the_effect_hides_that_the_record_is_written() -> None
 
 
 @pytest.mark.parametrize(("after", "records"), [(True, 1), (False, 0)])
-async def test_dropped_connection_before_or_after_the_effect(after: bool, records: int) -> None:
-    """The client sees the same in both cases."""
+async def test_dropped_request_is_written_only_if_the_drop_comes_after_the_append(
+    after: bool, records: int
+) -> None:
     async with one_broker() as (cluster, client):
         cluster.faults.add(FaultRule("Produce", drop=True, after=after, times=1))
         with pytest.raises(ConnectionLost, match="closed the connection"):
@@ -219,10 +219,9 @@ PARTS: list[tuple[ApiKey, Shape, Callable[[Any], dict[int, int]]]] = [
 
 
 @pytest.mark.parametrize(("key", "shape", "codes"), PARTS)
-async def test_other_partitions_answer_normally(
+async def test_injected_error_affects_only_its_partition(
     key: ApiKey, shape: Shape, codes: Callable[[Any], dict[int, int]]
 ) -> None:
-    """Only the partition of the rule has the error, and only once."""
     async with one_broker() as (cluster, client):
         await client.ask(ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]})
         await cluster.wait_until(lambda: "__consumer_offsets" in cluster.status())
@@ -290,7 +289,6 @@ async def test_throttled_client_gets_its_answer_and_then_waits() -> None:
 
 
 async def test_delayed_request_takes_effect_late() -> None:
-    """The delay comes first."""
     async with one_broker() as (cluster, client):
         loop = asyncio.get_running_loop()
         began = loop.time()
@@ -299,14 +297,14 @@ async def test_delayed_request_takes_effect_late() -> None:
         assert loop.time() - began >= 0.2
 
 
-async def test_unknown_broker_is_refused() -> None:
+async def test_fault_rule_for_an_unknown_broker_is_refused() -> None:
     """A test with a typing mistake would pass for the wrong reason."""
     async with AsyncCluster(2) as cluster:
         with pytest.raises(ValueError, match="there is no broker 9: the brokers are 1, 2"):
             cluster.fail_next("Produce", WRONG, broker=9)
 
 
-def test_synchronous_cluster_breaks_and_shows_requests() -> None:
+def test_synchronous_cluster_injects_faults_and_records_requests() -> None:
     """The methods are the same, and fault rules do not apply to the cluster's own methods."""
     with Cluster(1) as cluster:
         with cluster.faults.add(FaultRule(error="INVALID_REQUEST")) as fault:
@@ -328,8 +326,7 @@ def test_synchronous_cluster_breaks_and_shows_requests() -> None:
         assert len(cluster.faults) == 0
 
 
-async def test_recorded_request_is_decoded_when_somebody_looks() -> None:
-    """Small records are there, and large ones are left out."""
+async def test_recorded_request_keeps_small_batches_and_omits_large_ones() -> None:
     async with one_broker() as (cluster, client):
         await produce(client, 0)
         large = [ProducePartition(1, batch_of(value=b"x" * 50_000).view)]

@@ -16,7 +16,7 @@ PRODUCE, FIND, INIT, ADD = 0, 10, 22, 24
 VERSION = 9
 
 
-def test_request_does_not_overtake_one_that_is_verified() -> None:
+def test_produce_does_not_overtake_one_awaiting_transaction_verification() -> None:
     """Kafka handles one request of a connection at a time."""
     with Cluster(brokers=1) as kafka:
         kafka.create_topic("t")

@@ -1,4 +1,4 @@
-"""A broker ends without a word and starts again over what it had written."""
+"""A broker crashes, and restarts with the data that it had written."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ LED_BY = {1: 11, 2: 1, 3: 2}
 
 
 async def crash(cluster: AsyncCluster, broker: int) -> None:
-    """End a broker as a process ends: its sockets are closed, and nobody is told."""
+    """Stop a broker abruptly: close its sockets without notifying the controller."""
     node = cluster._nodes[broker]
     cluster.crashed(broker)
     node._place.network.unregister(broker)
@@ -69,10 +69,7 @@ def offset(cluster: AsyncCluster, broker: int) -> int:
 
 @both
 @pytest.mark.parametrize("leads", [2, 3])
-async def test_broker_that_ended_comes_back_into_the_isr(
-    transport: Transport, leads: int
-) -> None:
-    """Leader or follower: the others go on without it, and it catches up byte for byte."""
+async def test_crashed_broker_rejoins_the_isr(transport: Transport, leads: int) -> None:
     async with AsyncCluster(config=CONFIG, transport=transport, seed=LED_BY[leads]) as cluster:
         await cluster.create_topic("orders")
         client = cluster.client()
@@ -91,10 +88,9 @@ async def test_broker_that_ended_comes_back_into_the_isr(
 
 @both
 @pytest.mark.parametrize("leads", [1, 3])
-async def test_metadata_stands_still_without_the_controller(
+async def test_metadata_cannot_change_while_the_only_voter_is_down(
     transport: Transport, leads: int
 ) -> None:
-    """With one voter nothing is decided while it is down; when it is back, all of it is."""
     config = {**CONFIG, "request.timeout.ms": 500}
     cluster = AsyncCluster(config=config, transport=transport, seed=LED_BY[leads], voters=1)
     async with cluster:
@@ -116,10 +112,9 @@ async def test_metadata_stands_still_without_the_controller(
 
 
 @both
-async def test_another_voter_takes_over_from_a_controller_that_ended(
+async def test_another_voter_takes_over_from_a_crashed_controller(
     transport: Transport,
 ) -> None:
-    """The rest of the quorum goes on without it, fences it, and takes it in again."""
     async with AsyncCluster(config=CONFIG, transport=transport, seed=LED_BY[1]) as cluster:
         await cluster.create_topic("orders")
         client = cluster.client()
@@ -142,8 +137,7 @@ async def test_another_voter_takes_over_from_a_controller_that_ended(
 
 
 @pytest.mark.parametrize("close", [False, True])
-async def test_waiting_call_ends_with_its_broker(close: bool) -> None:
-    """A client in this process learns from it what others learn from their connection."""
+async def test_pending_produce_fails_when_its_broker_stops(close: bool) -> None:
     async with AsyncCluster(config=CONFIG, seed=LED_BY[2]) as cluster:
         await cluster.create_topic("orders")
         cluster.network.partition([2], [1, 3])
@@ -163,8 +157,8 @@ async def test_waiting_call_ends_with_its_broker(close: bool) -> None:
         cluster.crashed(2)
 
 
-async def test_broker_that_comes_back_leads_in_no_epoch_that_is_over() -> None:
-    """Metadata still says that it leads; by its own registration that is history."""
+async def test_restarted_broker_does_not_lead_in_a_stale_epoch() -> None:
+    """The metadata still names it as the leader until it registers again."""
     hosting = Watched()
     async with AsyncCluster(config=CONFIG, hosting=hosting, seed=LED_BY[2]) as cluster:
         await cluster.create_topic("orders")

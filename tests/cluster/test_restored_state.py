@@ -157,8 +157,7 @@ async def everything(cluster: AsyncCluster) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("seed", range(3))
-async def test_everything_is_as_at_the_snapshot(seed: int) -> None:
-    """Topics, records, configs, producers, groups and transactions, and again after a restore."""
+async def test_restore_undoes_random_operations(seed: int) -> None:
     async with AsyncCluster(brokers=3, config=CONFIG, seed=seed) as cluster:
         operations = Operations(cluster, Random(seed))
         await operations.run(OPERATIONS)

@@ -26,8 +26,7 @@ def watermarks(cluster: AsyncCluster) -> set[int]:
 
 
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
-async def test_restore_returns_topics_records_and_configs(transport: Transport) -> None:
-    """After a restore the cluster has what it had at the snapshot, any number of times."""
+async def test_restore_rolls_back_topics_records_and_configs(transport: Transport) -> None:
     async with AsyncCluster(brokers=3, transport=transport) as cluster:
         await cluster.create_topic("orders", partitions=2, config={"retention.ms": 1_000_000})
         client = cluster.client()
@@ -76,7 +75,7 @@ async def test_restore_ends_faults_and_leaves_brokers_down_that_were_down() -> N
         assert await cluster.add_broker() == 4
 
 
-async def test_restore_returns_a_cluster_whose_brokers_are_all_down() -> None:
+async def test_restore_works_while_all_brokers_are_down() -> None:
     """Producer ids and epochs do not repeat, even if every broker has crashed meanwhile."""
     async with AsyncCluster(brokers=3) as cluster:
         await cluster.create_topic("orders")
@@ -113,8 +112,7 @@ async def test_restore_undoes_advances_of_the_clock() -> None:
         assert values(cluster, "orders") == [b"a"]
 
 
-async def test_restore_returns_voters_and_disks() -> None:
-    """The disk of a voter was replaced, and another broker has its vote."""
+async def test_restore_rolls_back_voter_and_disk_changes() -> None:
     async with AsyncCluster(brokers=4) as cluster:
         snapshot = await cluster.snapshot()
         await cluster.add_voter(4)
@@ -157,7 +155,7 @@ async def test_snapshot_of_another_cluster_is_refused() -> None:
         await one.restore(snapshot)
 
 
-async def test_snapshot_needs_most_voters() -> None:
+async def test_snapshot_needs_a_majority_of_voters() -> None:
     """Without a controller, the metadata of the restored brokers could not change."""
     async with AsyncCluster(brokers=3) as cluster:
         await cluster.crash(1)
@@ -170,7 +168,6 @@ async def test_snapshot_needs_most_voters() -> None:
 
 
 def test_synchronous_cluster_restores() -> None:
-    """`Cluster` has the same methods."""
     with Cluster(brokers=1) as cluster:
         snapshot = cluster.snapshot()
         cluster.create_topic("orders")

@@ -99,7 +99,9 @@ def combined(protocols: str, port: int) -> dict[str, Any]:
     "arguments",
     [("up", "--port", "0", "--http-port", "off"), ("broker", "--listen", "127.0.0.1:0")],
 )
-def test_option_for_the_address_keeps_sasl(start: Start, arguments: tuple[str, ...]) -> None:
+def test_overriding_the_listen_address_keeps_sasl(
+    start: Start, arguments: tuple[str, ...]
+) -> None:
     """The users are those of the JAAS file in KAFKA_OPTS."""
     config = combined("CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", *free_ports(1))
     config["super.users"] += ";User:ANONYMOUS"
@@ -170,8 +172,7 @@ def test_brokers_replicate_over_a_secured_listener(
     assert list((tmp_path / "tmp").iterdir()) == []
 
 
-def test_data_directory_keeps_the_authority(start: Start, tmp_path: Path) -> None:
-    """A restarted cluster has the same certificate authority, so clients still trust it."""
+def test_data_directory_keeps_the_certificate_authority(start: Start, tmp_path: Path) -> None:
     config = combined("CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL", *free_ports(1))
     authorities = []
     for _ in range(2):
@@ -182,8 +183,7 @@ def test_data_directory_keeps_the_authority(start: Start, tmp_path: Path) -> Non
     assert authorities[0] == authorities[1]
 
 
-def test_controller_listener_that_brokers_cannot_use(start: Start) -> None:
-    """The start is refused with one line."""
+def test_unsupported_controller_sasl_mechanism_fails_the_start(start: Start) -> None:
     config = combined("CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL", *free_ports(1))
     process = start(config | {"sasl.mechanism.controller.protocol": "GSSAPI"}, "broker")
     out, err = process.communicate()

@@ -83,8 +83,7 @@ async def test_every_response_has_the_addresses_of_its_listener() -> None:
             await connection.close()
 
 
-async def test_voters_have_all_listeners() -> None:
-    """DescribeQuorum is answered by the controller, whichever broker was asked."""
+async def test_describe_quorum_lists_all_listeners_of_a_voter() -> None:
     partitions = [{"partition_index": 0}]
     topics = [{"topic_name": "__cluster_metadata", "partitions": partitions}]
     async with AsyncCluster(2, CONFIG) as cluster:

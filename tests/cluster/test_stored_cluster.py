@@ -26,7 +26,7 @@ def values(cluster: Cluster, topic: str) -> list[bytes | None]:
     return [each.value for each in cluster.records(topic)]
 
 
-def test_next_cluster_has_the_topics_and_the_brokers(tmp_path: Path) -> None:
+def test_reopened_cluster_keeps_its_topics_and_brokers(tmp_path: Path) -> None:
     """A stored cluster keeps its data, and reuses no topic or broker id with the same seed."""
     with Cluster(data=tmp_path, seed=1) as first:
         first.create_topic("old")
@@ -46,8 +46,7 @@ def test_next_cluster_has_the_topics_and_the_brokers(tmp_path: Path) -> None:
         assert second.add_broker() == 6
 
 
-def test_power_loss_and_new_disk_reach_the_files(tmp_path: Path) -> None:
-    """Only flushed records outlast the power, and none outlasts its disk."""
+def test_power_loss_and_disk_replacement_affect_the_stored_files(tmp_path: Path) -> None:
     with Cluster(2, data=tmp_path) as cluster:
         for topic, config in (("flushed", {"flush.messages": 1}), ("cached", {})):
             cluster.create_topic(topic, replication_factor=1, config=config)
@@ -63,8 +62,7 @@ def test_power_loss_and_new_disk_reach_the_files(tmp_path: Path) -> None:
         assert not (tmp_path / "broker-2" / "flushed-0").exists()
 
 
-def test_folder_that_does_not_fit_is_refused_and_unchanged(tmp_path: Path) -> None:
-    """Each message has the cause, and the cluster that owns the folder goes on."""
+def test_incompatible_data_folder_is_refused_and_left_unchanged(tmp_path: Path) -> None:
     data = tmp_path / "data"
 
     def refusal(brokers: int = 2, **arguments: Any) -> str:
@@ -114,8 +112,7 @@ def test_broker_halts_if_its_disk_fails(
         cluster.wait_in_sync(timeout=60)
 
 
-def test_import_and_certificate_authority_stay(tmp_path: Path) -> None:
-    """The second start imports nothing, and clients trust the same file."""
+def test_imported_data_and_certificate_authority_survive_a_restart(tmp_path: Path) -> None:
     unpack_kafka_data(tmp_path)
     seen = []
     for _ in range(2):

@@ -9,8 +9,7 @@ from minikafka import AsyncCluster
 from tests.support.streams_member import TaskLedger, streams_member
 
 
-async def test_members_are_shown_with_what_their_tasks_read() -> None:
-    """Source and repartition topics; five minutes of the cluster's clock do not end a session."""
+async def test_streams_members_are_listed_with_their_input_partitions() -> None:
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("lines", partitions=2)
         ledger = TaskLedger()

@@ -20,8 +20,7 @@ def public_names(kind: type) -> dict[str, list[str]]:
 
 
 @pytest.mark.parametrize(("sync", "of"), [(Cluster, AsyncCluster), (SyncClient, Client)])
-def test_synchronous_face_has_the_same_methods_and_arguments(sync: type, of: type) -> None:
-    """The synchronous classes mirror the public interface of the asynchronous ones."""
+def test_synchronous_classes_mirror_the_asynchronous_api(sync: type, of: type) -> None:
     own_plumbing = {"next_change", "boot", "crashed"}
     expected = {
         name: given for name, given in public_names(of).items() if name not in own_plumbing
@@ -31,8 +30,7 @@ def test_synchronous_face_has_the_same_methods_and_arguments(sync: type, of: typ
     assert list(inspect.signature(sync).parameters.values()) == given or sync is SyncClient
 
 
-def test_everything_is_there_and_nothing_is_left() -> None:
-    """A synchronous program makes topics, produces, reads, cuts, waits; no thread remains."""
+def test_synchronous_cluster_works_end_to_end_and_leaks_no_thread() -> None:
     before = threading.active_count()
     with Cluster(brokers=3) as cluster:
         cluster.create_topic("orders", partitions=2)
@@ -69,8 +67,7 @@ def test_predicate_may_use_the_cluster_and_run_in_the_callers_thread() -> None:
     assert set(asked_on) == {threading.current_thread()}
 
 
-def test_closed_cluster_says_so() -> None:
-    """A call after close raises instead of waiting."""
+def test_call_on_a_closed_cluster_raises() -> None:
     cluster = Cluster(brokers=1)
     cluster.start()
     cluster.close()

@@ -55,8 +55,7 @@ async def delete_records(cluster: AsyncCluster, offset: int) -> int:
 
 
 @both
-async def test_a_topics_whole_life(transport: Transport) -> None:
-    """Created, written with each kind of acks, cut, healed, cleaned, deleted, made anew."""
+async def test_topic_lifecycle_works_on_each_transport(transport: Transport) -> None:
     config = {"replica.fetch.wait.max.ms": 20}
     async with AsyncCluster(brokers=3, transport=transport, config=config) as cluster:
         await cluster.create_topic("orders", partitions=6)
@@ -84,8 +83,9 @@ async def test_a_topics_whole_life(transport: Transport) -> None:
 
 
 @both
-async def test_deleted_records_are_gone_everywhere_at_once(transport: Transport) -> None:
-    """The followers' fetches wait for records, and hear of a new log start all the same."""
+async def test_delete_records_reaches_followers_with_a_pending_fetch(
+    transport: Transport,
+) -> None:
     async with AsyncCluster(
         brokers=3, transport=transport, config=PATIENT, seed=CONTROLLER_LEADS
     ) as cluster:
@@ -99,8 +99,7 @@ async def test_deleted_records_are_gone_everywhere_at_once(transport: Transport)
 
 
 @both
-async def test_topic_deleted_under_a_waiting_produce_is_told(transport: Transport) -> None:
-    """UNKNOWN_TOPIC_OR_PARTITION at once, and not the producer's deadline."""
+async def test_deleting_a_topic_fails_a_pending_produce_at_once(transport: Transport) -> None:
     async with AsyncCluster(
         brokers=3, transport=transport, config=PATIENT, seed=CONTROLLER_LEADS
     ) as cluster:

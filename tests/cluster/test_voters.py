@@ -44,8 +44,7 @@ def offset(cluster: AsyncCluster, broker: int) -> int:
 
 
 @both
-async def test_broker_far_behind_begins_with_a_snapshot(transport: Transport) -> None:
-    """A broker whose missing metadata was deleted from every log catches up from a snapshot."""
+async def test_lagging_broker_catches_up_from_a_metadata_snapshot(transport: Transport) -> None:
     async with AsyncCluster(3, SMALL, seed=1, transport=transport) as cluster:
         await cluster.create_topic("before")
         follower = next(
@@ -70,8 +69,8 @@ async def test_broker_far_behind_begins_with_a_snapshot(transport: Transport) ->
         await until(lambda: "before" in cluster._nodes[follower].broker.image.topics)
 
 
-async def test_broker_with_another_disk_has_no_vote_until_it_is_given_one() -> None:
-    """KIP-853: the voter that it was is removed, the one that it is now is added."""
+async def test_voter_with_a_replaced_disk_must_be_removed_and_added_again() -> None:
+    """KIP-853 identifies a voter by its node id and its directory id."""
     async with AsyncCluster(3, SMALL, seed=1) as cluster:
         await cluster.create_topic("orders")
         broker = cluster.broker(2)
@@ -91,8 +90,7 @@ async def test_broker_with_another_disk_has_no_vote_until_it_is_given_one() -> N
         await until(lambda: machine.is_voter)
 
 
-async def test_leader_that_is_removed_resigns_once_that_is_committed() -> None:
-    """Another voter leads, and the cluster decides on; it comes back in as any other."""
+async def test_removed_quorum_leader_resigns_and_can_be_added_again() -> None:
     async with AsyncCluster(4, SMALL, seed=1) as cluster:
         await cluster.add_voter(4)
         leader = next(b for b, node in cluster._nodes.items() if node.broker.is_controller)
@@ -108,8 +106,7 @@ async def test_leader_that_is_removed_resigns_once_that_is_committed() -> None:
         assert cluster.voters == (1, 2, 3, 4)
 
 
-async def test_voter_that_must_not_go_is_kept() -> None:
-    """Kafka's codes: no such voter, the last one."""
+async def test_removing_the_last_voter_or_a_non_voter_is_refused() -> None:
     async with AsyncCluster(2, SMALL, seed=1, voters=1) as cluster:
         for broker, code in ((2, ErrorCode.VOTER_NOT_FOUND), (1, ErrorCode.INVALID_REQUEST)):
             with pytest.raises(KafkaError) as refused:
@@ -153,8 +150,9 @@ async def test_change_without_a_majority_names_the_voters_that_are_down(
 
 @pytest.mark.parametrize("fault", ["cut", "cut one way", "pause"])
 @pytest.mark.parametrize("broker", [1, 2, 3])
-async def test_changes_succeed_without_any_one_broker(broker: int, fault: str) -> None:
-    """One of the three is the controller. The broker applies the changes when it is back."""
+async def test_admin_operations_succeed_while_any_one_broker_is_unreachable(
+    broker: int, fault: str
+) -> None:
     others = [other for other in (1, 2, 3) if other != broker]
     async with AsyncCluster(3, SMALL, seed=1) as cluster:
         await cluster.create_topic("old")
@@ -185,8 +183,7 @@ async def test_error_keeps_its_message_while_most_voters_are_up() -> None:
         assert raised.value is refused
 
 
-def test_votes_change_from_a_thread() -> None:
-    """The same calls, blocking."""
+def test_synchronous_cluster_adds_and_removes_voters() -> None:
     with Cluster(4, SMALL, seed=1) as cluster:
         cluster.add_voter(4)
         cluster.remove_voter(1)

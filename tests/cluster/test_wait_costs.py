@@ -82,7 +82,7 @@ def test_failed_wait_does_not_read_a_large_topic(kafka, observer, reads):
 
 
 @pytest.mark.kafka(topics=["orders"])
-async def test_markers_and_aborted_records_do_not_count(kafka, observer):
+async def test_waits_do_not_count_markers_or_aborted_records(kafka, observer):
     large = bytes(600_000)  # a read returns one such batch, so it splits the transactions
     servers = kafka.bootstrap_servers
     async with AIOKafkaProducer(bootstrap_servers=servers, transactional_id="t") as producer:
@@ -128,7 +128,7 @@ async def test_http_wait_ends_when_its_client_leaves(monkeypatch):
 
 
 @pytest.mark.kafka(topics=["orders"], config={"broker.session.timeout.ms": 600_000})
-def test_values_are_unknown_while_the_leader_is_down(kafka, observer):
+def test_lag_and_record_count_are_unknown_while_the_leader_is_down(kafka, observer):
     kafka.produce("orders", [b"a", b"b"])
     commit_offset(kafka, "billing", "orders", 1)
     kafka.move_leader("orders", 0, to=3)

@@ -40,8 +40,7 @@ def cluster() -> Iterator[Cluster]:
         ),
     ],
 )
-def test_cluster_that_cannot_be(arguments: Any, message: str) -> None:
-    """The constructor refuses it, before anything starts."""
+def test_invalid_constructor_argument_is_refused(arguments: Any, message: str) -> None:
     with pytest.raises((TypeError, ValueError)) as raised:
         Cluster(1, **{"security": "sasl_plaintext", **arguments})
     assert str(raised.value) == message
@@ -94,8 +93,9 @@ WRONG: list[tuple[Callable[[Cluster], object], str]] = [
 
 
 @pytest.mark.parametrize(("call", "message"), WRONG, ids=[message for _, message in WRONG])
-def test_wrong_call(cluster: Cluster, call: Callable[[Cluster], object], message: str) -> None:
-    """No KeyError or AttributeError from inside, and no wait for something impossible."""
+def test_invalid_method_call_gives_a_helpful_error(
+    cluster: Cluster, call: Callable[[Cluster], object], message: str
+) -> None:
     with pytest.raises((KafkaError, TypeError, ValueError)) as raised:
         call(cluster)
     assert message in str(raised.value)
@@ -151,23 +151,21 @@ async def test_existing_cluster_checks_the_same_types(
     assert str(raised.value) == message
 
 
-def test_names_as_people_type_them(cluster: Cluster) -> None:
-    """Letter case, spaces and underscores do not matter for the options of an argument."""
+def test_option_values_ignore_case_spaces_and_underscores(cluster: Cluster) -> None:
     client: Any = "Confluent_Kafka "
     assert cluster.client_settings(client) == {"bootstrap.servers": cluster.bootstrap_servers}
     transport: Any = "TCP"
     Cluster(1, transport=transport, security=" SSL")
 
 
-def test_request_as_fields(cluster: Cluster) -> None:
-    """A dict is enough for any request."""
+def test_raw_request_can_be_given_as_a_dict(cluster: Cluster) -> None:
     client = cluster.client()
     (topic,) = client.call(1, "Metadata", 9, {"topics": [{"name": "orders"}]}).topics
     assert len(topic.partitions) == 2
     assert client.call(1, ApiKey.METADATA, 9, {"topics": None}).topics == (topic,)
 
 
-def test_host_without_address() -> None:
+def test_unresolvable_host_is_named_in_the_error() -> None:
     """The error of the resolver does not name the host."""
     with pytest.raises(
         OSError, match=r"^cannot listen on 'a\.\.b': this host name has no addr"
@@ -175,8 +173,7 @@ def test_host_without_address() -> None:
         Cluster(1, host="a..b").start()
 
 
-def test_closed_cluster() -> None:
-    """It cannot start again, so the message does not suggest that; without brokers it says so."""
+def test_closed_cluster_and_stopped_brokers_give_distinct_errors() -> None:
     with Cluster(1) as cluster:
         client = cluster.client()
         cluster.stop(1)
