@@ -22,8 +22,9 @@ from minikafka.core.base.properties import parse_properties
         (None, "cannot read --properties "),
     ],
 )
-def test_error_names_the_file(tmp_path: Path, data: bytes | None, message: str) -> None:
-    """One line has the file and the reason."""
+def test_unreadable_properties_file_is_named_in_the_error(
+    tmp_path: Path, data: bytes | None, message: str
+) -> None:
     path = tmp_path / "server.properties"
     if data is not None:
         path.write_bytes(data)
@@ -54,12 +55,11 @@ def test_one_line_lists_all_settings_without_effect(capsys: pytest.CaptureFixtur
 
 
 def test_no_line_if_all_settings_have_an_effect(capsys: pytest.CaptureFixture[str]) -> None:
-    """A clean file gives clean output."""
     note_without_effect("minikafka up", {"num.partitions": "3", "listeners": "PLAINTEXT://:1"})
     assert capsys.readouterr().err == ""
 
 
-def test_java_reads_each_character_of_a_password() -> None:
+def test_non_ascii_password_is_escaped_for_java_properties() -> None:
     """Java takes a file for Latin-1, so other characters need a code."""
     settings = {"bootstrap.servers": "a:1", "sasl.jaas.config": r'password="a\\ü€😀";'}
     lines = security_lines(settings)

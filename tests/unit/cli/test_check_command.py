@@ -25,7 +25,7 @@ def _quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(application_check, "CLIENTS", "json")
 
 
-def test_finding_is_told_with_how_to_have_it_again(capsys: pytest.CaptureFixture[str]) -> None:
+def test_finding_is_printed_with_its_replay_command(capsys: pytest.CaptureFixture[str]) -> None:
     """Runs with the same cause are one finding."""
     arguments = ["check", "shop:main", "--topic", "orders:2", "--output", "invoices"]
     assert main([*arguments, "--runs", "4"]) == 1
@@ -47,7 +47,7 @@ def test_finding_is_told_with_how_to_have_it_again(capsys: pytest.CaptureFixture
 
 
 @pytest.mark.parametrize(("given", "dropped"), [("A=3", ["B"]), ("C=3", ["A, B"]), ("", [])])
-def test_replaced_variables_of_the_project_are_named(
+def test_env_option_warns_about_the_pyproject_variables_that_it_drops(
     given: str,
     dropped: list[str],
     tmp_path: Path,
@@ -62,8 +62,9 @@ def test_replaced_variables_of_the_project_are_named(
     assert re.findall(r"so (.+) will not be set", capsys.readouterr().err) == dropped
 
 
-def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
-    """`--seed` runs one seed only."""
+def test_json_option_prints_the_verdict_as_one_object(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     assert main(["check", "shop:main", "--seed", "3", "--json"]) == 1
     assert json.loads(capsys.readouterr().out) == {
         "basis": "Without faults, 50 of 50 records have a result in the topic invoices",
@@ -89,8 +90,9 @@ def test_json_is_one_object(capsys: pytest.CaptureFixture[str]) -> None:
     }
 
 
-def test_setting_that_prevents_a_finding_is_told(capsys: pytest.CaptureFixture[str]) -> None:
-    """The stand-in for the run finds nothing with the setting."""
+def test_setting_that_prevents_a_finding_is_reported(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     arguments = ["check", "shop:reader", "--topic", "orders"]
     assert main([*arguments, "--runs", "30"]) == 1
     printed = capsys.readouterr().out
@@ -103,8 +105,7 @@ def test_setting_that_prevents_a_finding_is_told(capsys: pytest.CaptureFixture[s
     assert "it did not happen in 3 runs" in capsys.readouterr().out
 
 
-def test_repeats_can_be_accepted(capsys: pytest.CaptureFixture[str]) -> None:
-    """Without a transaction, an application cannot avoid them."""
+def test_at_least_once_option_accepts_duplicates(capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["check", "shop:repeater", "--topic", "orders", "--runs", "2"]
     assert main(arguments) == 1
     assert "1 record repeated" in capsys.readouterr().out
@@ -112,8 +113,7 @@ def test_repeats_can_be_accepted(capsys: pytest.CaptureFixture[str]) -> None:
     assert "nothing lost; --at-least-once accepts 1 record repeated" in capsys.readouterr().out
 
 
-def test_nothing_found(capsys: pytest.CaptureFixture[str]) -> None:
-    """The exit code is 0."""
+def test_check_without_findings_exits_with_0(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["check", "shop:clean", "--runs", "2"]) == 0
     assert "s: nothing lost, nothing repeated\n" in capsys.readouterr().out
 
@@ -132,7 +132,7 @@ def test_nothing_found(capsys: pytest.CaptureFixture[str]) -> None:
         (["shop:main", "--topic", "a", "--output", "a"], "--output a is also an input topic"),
     ],
 )
-def test_what_cannot_be_checked_exits_with_2(
+def test_uncheckable_application_exits_with_2(
     arguments: list[str], complaint: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Exit code 1 is for findings alone."""

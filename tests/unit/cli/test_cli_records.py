@@ -29,7 +29,6 @@ def test_line_without_separator_has_no_key() -> None:
 
 
 def test_every_record_gets_the_headers() -> None:
-    """Headers given once are in each record."""
     headers = (("source", b"test"),)
     assert record_of_line(b"v", None, headers).headers == headers
 
@@ -43,7 +42,6 @@ def test_batches_keep_order_and_stay_small() -> None:
 
 
 def test_no_records_make_no_batch() -> None:
-    """Without records there is no batch."""
     assert list(batches([])) == []
 
 
@@ -81,13 +79,11 @@ async def test_regular_file_is_read_to_its_end(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("form", "line"), [("value", b"v"), ("key", b"k\tv"), ("full", b"2:7\t1700\tk\tv")]
 )
-def test_line_holds_what_the_format_says(form: str, line: bytes) -> None:
-    """Fields are separated by tabs; bytes go out as they are."""
+def test_each_output_format_prints_its_fields(form: str, line: bytes) -> None:
     assert FORMATS[form](RECORD) == line
 
 
-def test_json_line_holds_everything() -> None:
-    """One object per record, with every field of it."""
+def test_json_format_includes_every_record_field() -> None:
     assert json.loads(FORMATS["json"](RECORD)) == {
         "topic": "orders",
         "partition": 2,
@@ -99,8 +95,7 @@ def test_json_line_holds_everything() -> None:
     }
 
 
-def test_null_is_not_empty() -> None:
-    """A tombstone is shown as null, in every format."""
+def test_null_key_and_value_are_printed_as_null() -> None:
     tombstone = Record("orders", 0, 0, -1, None, None)
     assert FORMATS["key"](tombstone) == b"null\tnull"
     assert json.loads(FORMATS["json"](tombstone))["value"] is None

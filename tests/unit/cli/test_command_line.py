@@ -193,10 +193,9 @@ def test_help_names_every_profile(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.realtime
-def test_cluster_that_is_not_there_is_one_line_and_exit_code_1(
+def test_unreachable_broker_gives_one_line_and_exit_code_1(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Port 1 of this host has no broker."""
     assert main(["topics", "list", "-b", "127.0.0.1:1"]) == 1
     assert capsys.readouterr().err == (
         "minikafka topics list: cannot connect to 127.0.0.1:1: Connection refused\n"
@@ -204,10 +203,9 @@ def test_cluster_that_is_not_there_is_one_line_and_exit_code_1(
 
 
 @pytest.mark.realtime
-def test_running_cluster_that_is_not_there_is_one_line_and_exit_code_1(
+def test_unreachable_http_api_gives_one_line_and_exit_code_1(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Port 1 of this host has no HTTP API."""
     assert main(["status", "--http", "http://127.0.0.1:1"]) == 1
     assert capsys.readouterr().err == (
         "minikafka status: cannot connect to http://127.0.0.1:1: Connection refused; "
@@ -216,20 +214,17 @@ def test_running_cluster_that_is_not_there_is_one_line_and_exit_code_1(
 
 
 def test_version_is_the_one_of_the_package(capsys: pytest.CaptureFixture[str]) -> None:
-    """`--version` prints one line and succeeds."""
     assert main(["--version"]) == 0
     assert capsys.readouterr().out == f"minikafka {__version__}\n"
 
 
-def test_no_command_shows_what_there_is(capsys: pytest.CaptureFixture[str]) -> None:
-    """Without a command the output is the help text, and the exit code is 2."""
+def test_no_command_prints_the_help(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([]) == 2
     printed = capsys.readouterr().out
     assert all(command in printed for command in ("up", "topics", "produce", "consume"))
 
 
-def test_help_lists_each_command_under_its_job(capsys: pytest.CaptureFixture[str]) -> None:
-    """No command is left under the general title, and the project's own trials come last."""
+def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["--help"]) == 0
     text = capsys.readouterr().out
     assert "\nCommands:" not in text

@@ -36,22 +36,21 @@ def write(root: Path, name: str, text: str) -> str:
         ("KAFKA_CFG_LISTENER_NAME_SASL_SSL_X", "listener.name.sasl_ssl.x"),
     ],
 )
-def test_names(variable: str, name: str, tmp_path: Path) -> None:
+def test_variable_names_map_to_config_names(variable: str, name: str, tmp_path: Path) -> None:
     """Underscores are dots, underscores or hyphens; other variables do not count."""
     assert image_settings({variable: " 5 ", "NUM_PARTITIONS": "7"}, tmp_path).config == {
         name: "5"
     }
 
 
-def test_precedence(tmp_path: Path) -> None:
-    """In each image KAFKA_X wins against KAFKA_CFG_X, and against a mounted file."""
+def test_kafka_variable_overrides_cfg_variable_and_mounted_file(tmp_path: Path) -> None:
     write(tmp_path, "mnt/shared/config/server.properties", "\ufeffa=file\r\nb=file\r\n")
     variables = {"KAFKA_B": "plain", "KAFKA_CFG_B": "cfg", "CLUSTER_ID": "c"}
     image = image_settings(variables, tmp_path)
     assert (image.config, image.cluster_id) == ({"a": "file", "b": "plain"}, "c")
 
 
-def test_values_are_those_of_a_properties_file(tmp_path: Path) -> None:
+def test_variable_values_are_parsed_like_properties(tmp_path: Path) -> None:
     """A backslash continues a line. Other lines and the options of Java are reported."""
     variables = {
         "KAFKA_A": "x \\\n  y\n",

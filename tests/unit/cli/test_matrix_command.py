@@ -80,8 +80,7 @@ def test_interrupted_matrix_shows_finished_cells(
     assert not path.exists()
 
 
-def test_page_is_written(tmp_path: Path) -> None:
-    """It has the rare settings, too; the results are stored beside it."""
+def test_write_option_saves_the_matrix_page_and_its_results(tmp_path: Path) -> None:
     path = tmp_path / "page.md"
     assert run(["matrix", "--seeds", "1", "--write", str(path)]) == 0
     assert "### Further settings" in path.read_text("utf-8")

@@ -28,8 +28,9 @@ def test_a_line_break_in_a_name_adds_no_line(capsys: pytest.CaptureFixture[str])
     assert capsys.readouterr().out == "group a\\nbroker 1 state=up\n"
 
 
-def test_text_of_several_lines_keeps_them(capsys: pytest.CaptureFixture[str]) -> None:
-    """Only the ends of lines stay; stories hold keys and values of records."""
+def test_multiline_output_keeps_newlines_and_escapes_other_controls(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     show_text("a\nkey \x1b]0;title\x07\r")
     show_note("b\x1b[2J")
     printed = capsys.readouterr()

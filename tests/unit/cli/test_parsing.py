@@ -22,16 +22,14 @@ from minikafka.cli.parsing import (
         ("orders:6:3", TopicSpec("orders", 6, 3)),
     ],
 )
-def test_topic_has_one_partition_unless_said(text: str, expected: TopicSpec) -> None:
-    """Partitions and replication factor are optional, in this order."""
+def test_topic_option_defaults_to_one_partition(text: str, expected: TopicSpec) -> None:
     assert parse_topic(text) == expected
 
 
 @pytest.mark.parametrize(
     "text", ["", ":3", "a:", "a:0", "a:x", "a:1:", "a:1:2:3", "a:-1", "a:²"]
 )
-def test_topic_that_is_none_is_refused(text: str) -> None:
-    """Counts are positive numbers in plain digits."""
+def test_malformed_topic_option_is_refused(text: str) -> None:
     with pytest.raises(ValueError, match=r"NAME\[:PARTITIONS\[:RF\]\]"):
         parse_topic(text)
 
@@ -48,8 +46,7 @@ def test_pair_without_key_or_separator_is_refused(text: str) -> None:
         parse_pairs("--config", [text])
 
 
-def test_choice_that_is_none_is_refused_with_the_choices() -> None:
-    """The message lists the choices."""
+def test_invalid_choice_error_lists_the_choices() -> None:
     assert one_of("--acks", "all", ("0", "all")) == "all"
     with pytest.raises(ValueError, match="--acks must be one of 0, all, not '2'"):
         one_of("--acks", "2", ("0", "all"))
@@ -72,8 +69,7 @@ def test_address_is_host_and_port(text: str, expected: tuple[str, int]) -> None:
 @pytest.mark.parametrize(
     "text", ["", "h", ":9", "h:", "h:x", "h:-1", "h:65536", "::1:9", "[h]:9"]
 )
-def test_address_that_is_none_is_refused(text: str) -> None:
-    """The message names the option."""
+def test_malformed_address_is_refused(text: str) -> None:
     with pytest.raises(ValueError, match="--listen must look like HOST:PORT, for example"):
         parse_address("--listen", text)
 
@@ -81,7 +77,6 @@ def test_address_that_is_none_is_refused(text: str) -> None:
 @pytest.mark.parametrize(
     "text", ["", "1", "1@", "a@h:1", "1@h:1,", "1@h:0", "1@h:1,2@h:1", "²@h:1"]
 )
-def test_voters_that_are_none_are_refused(text: str) -> None:
-    """Ids and addresses are unique, and ports are fixed."""
+def test_malformed_or_duplicate_voters_are_refused(text: str) -> None:
     with pytest.raises(ValueError, match="voter"):
         parse_voters(text)

@@ -35,10 +35,9 @@ def test_signal_lets_the_command_clean_up() -> None:
     assert run_until_signal(lingering(0), hurry=True) == 0
 
 
-def test_second_signal_ends_a_command_in_a_hurry_at_once(
+def test_second_signal_exits_at_once_if_hurry_is_set(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """The exit code is 128 plus the signal; without `hurry` the clean-up continues."""
     codes: list[int] = []
     monkeypatch.setattr(os, "_exit", codes.append)
     run_until_signal(lingering(1))

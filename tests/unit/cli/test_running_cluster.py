@@ -47,8 +47,7 @@ def http(status: int, body: bytes) -> bytes:
         (http(404, b'{"error": {"name": "N", "code": 1, "message": "m"}}'), "N: m"),
     ],
 )
-def test_what_goes_wrong_is_said(answer: bytes, said: str) -> None:
-    """Any other server gives one line and no traceback."""
+def test_unexpected_server_response_gives_a_clear_error(answer: bytes, said: str) -> None:
     with server(answer) as url:
         api = ApiClient("minikafka x", url, 5.0)
         with pytest.raises(CommandFailed, match=said):
@@ -56,8 +55,7 @@ def test_what_goes_wrong_is_said(answer: bytes, said: str) -> None:
         api.close()
 
 
-def test_silent_server_is_not_waited_for() -> None:
-    """The caller sets the time limit."""
+def test_silent_server_times_out() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         api = ApiClient("minikafka x", f"http://127.0.0.1:{listener.getsockname()[1]}", 0.05)
         with pytest.raises(CommandFailed, match="did not answer in time"):

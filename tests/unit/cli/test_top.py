@@ -58,22 +58,20 @@ def line_of(lines: list[str], start: str) -> list[str]:
     return found
 
 
-def test_frame_shows_the_whole_in_its_first_line_and_each_broker() -> None:
-    """The first line has the controller and counts of brokers and partitions."""
+def test_top_shows_a_cluster_summary_and_each_broker() -> None:
     lines = drawn(None, snapshot(0, partition(0, 5)))
     assert "controller 1  2 of 3 up  2 partitions  1 under-replicated" in lines[0]
     assert line_of(lines, "1") == ["1", "up,", "controller", "2", "h:9"]
     assert line_of(lines, "2")[:3] == ["2", "down,", "fenced"]
 
 
-def test_rate_is_what_came_between_two_snapshots() -> None:
-    """Ten records in two seconds; without an earlier snapshot there is no rate."""
+def test_rate_is_computed_between_two_snapshots() -> None:
     before, now = snapshot(10, partition(0, 5)), snapshot(12, partition(0, 15))
     assert line_of(drawn(None, now), "orders-0")[-1] == "15"
     assert line_of(drawn(before, now), "orders-0")[-2:] == ["15", "5"]
 
 
-def test_replicas_show_who_leads_and_who_is_behind() -> None:
+def test_replica_column_marks_the_leader_lag_and_down_replicas() -> None:
     """`*` marks the leader, `-7` the lag, `x` a replica that is down."""
     logs = [{"broker": 1, "log_end_offset": 9, "high_watermark": 7},
             {"broker": 2, "log_end_offset": 2, "high_watermark": 2}]  # fmt: skip
@@ -87,8 +85,7 @@ def test_partition_without_a_leader_has_no_watermark() -> None:
     assert words == ["orders-0", "none", "4", "1", "2", "3", "-"]
 
 
-def test_trouble_comes_first_then_what_moves_and_the_rest_is_counted() -> None:
-    """Leaderless partitions come first, then under-replicated ones, then busy ones."""
+def test_unhealthy_partitions_are_listed_before_busy_ones() -> None:
     before = snapshot(0, *(partition(number, 0) for number in range(4)))
     now = snapshot(
         1,

@@ -44,10 +44,9 @@ def test_trial_without_violation_is_one_line(capsys: pytest.CaptureFixture[str])
 
 
 @pytest.mark.slow
-def test_planted_bug_is_told_with_how_to_have_it_again(
+def test_violation_is_printed_with_its_replay_command(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The violation, the replay and its command come before the last line."""
     arguments = ["--seed", "7", "--seconds", "5", "--mutate", "M16"]
     assert main(["trial", *arguments]) == 1
     *text, replayed, again, versions, last = capsys.readouterr().out.splitlines()
@@ -61,8 +60,7 @@ def test_planted_bug_is_told_with_how_to_have_it_again(
 
 
 @pytest.mark.slow
-def test_timeline_comes_on_request(capsys: pytest.CaptureFixture[str]) -> None:
-    """It replaces the line that offers it."""
+def test_timeline_option_prints_the_timeline(capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["--seed", "7", "--seconds", "5", "--mutate", "M16", "--timeline", "20"]
     assert main(["trial", *arguments]) == 1
     printed = capsys.readouterr().out
@@ -130,10 +128,9 @@ def test_trial_in_this_process_needs_no_worker(
     assert printed.err == "note: hashes are salted\n"
 
 
-def test_trials_list_failing_seeds_with_how_to_have_them_again(
+def test_trials_list_failing_seeds_with_replay_commands(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Each failing seed has a line and a command; the summary comes last."""
     options = ["--seconds", "2.5", "--profile", "calm", "--mutate", "fails-on-sevens"]
     assert main(["trials", "--seeds", "5:9", "--jobs", "2", *options]) == 1
     printed = capsys.readouterr()
@@ -167,7 +164,7 @@ def test_trials_can_stop_at_the_first_violation(
     assert match.groups() == ("2", "1", "1")
 
 
-def test_bar_moves_on_a_terminal(
+def test_progress_bar_is_shown_on_a_terminal(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The bar is on stderr, and failures are on stdout."""
@@ -178,10 +175,9 @@ def test_bar_moves_on_a_terminal(
     assert "seeds, 1 violated" in printed.err
 
 
-def test_interrupted_trials_say_what_was_run(
+def test_interrupted_trials_print_their_summary(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Ctrl-C after a violation still ends with the summary and exit code 1."""
     real = commands.with_progress
 
     def interrupted(*arguments: object) -> object:
@@ -199,10 +195,9 @@ def test_interrupted_trials_say_what_was_run(
 
 
 @pytest.mark.parametrize("command", [["trial", "--seed", "7"], ["trials", "--seeds", "0:2"]])
-def test_missing_clients_are_one_line(
+def test_missing_client_library_error_has_the_install_command(
     quick: pytest.MonkeyPatch, command: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Without aiokafka the message has the command that installs it."""
     quick.setattr(commands, "CLIENTS", "no_such_client")
     assert main(command) == 1
     printed = capsys.readouterr()
@@ -213,7 +208,6 @@ def test_missing_clients_are_one_line(
 def test_worker_that_cannot_start_is_one_line(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A failed worker gives one line."""
     quick.setattr(commands, "TARGET", "no_such_module:f")
     assert main(["trial", "--seed", "7"]) == 1
     printed = capsys.readouterr()
@@ -221,7 +215,7 @@ def test_worker_that_cannot_start_is_one_line(
     assert printed.err.count("\n") == 1
 
 
-def test_written_test_is_text_and_not_json(capsys: pytest.CaptureFixture[str]) -> None:
+def test_write_option_cannot_be_combined_with_json(capsys: pytest.CaptureFixture[str]) -> None:
     """`--write` includes `--shrink`, whose result is for people."""
     assert main(["trial", "--seed", "7", "--json", "--write", "test_it.py"]) == 2
     assert "--shrink prints text: leave out --json" in capsys.readouterr().err

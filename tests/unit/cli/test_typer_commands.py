@@ -18,7 +18,7 @@ from minikafka.cli.typer_commands import check_click_version
         ("0.18.0", "8.5.1", 0, 0),
     ],
 )
-def test_only_an_unsupported_pair_is_reported(
+def test_only_incompatible_typer_and_click_versions_are_reported(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
     typer: str,

@@ -14,7 +14,9 @@ from minikafka.cli.up_options import UpOptions
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 
-async def test_schemas_are_loaded_one_a_turn(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_schema_preloading_yields_to_the_loop_after_each_schema(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Each costs some milliseconds, and requests may come in between."""
     steps: list[object] = []
     monkeypatch.setattr(up, "preload", steps.extend)
@@ -46,7 +48,7 @@ def test_only_served_versions_are_loaded_ahead() -> None:
         ApiKey.OFFSET_COMMIT,
     ],
 )
-def test_first_group_finds_its_schemas_loaded(key: ApiKey) -> None:
+def test_consumer_group_schemas_are_preloaded(key: ApiKey) -> None:
     """These are the requests of a consumer until it commits its first record."""
     assert up._FIRST_ASKED.get(key)
 

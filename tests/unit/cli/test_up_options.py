@@ -24,8 +24,9 @@ LINES = [
 
 
 @pytest.mark.parametrize("arguments", LINES, ids=" ".join)
-def test_both_ways_read_the_same(arguments: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """Both parsers give the same options."""
+def test_fast_parser_agrees_with_typer(
+    arguments: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     seen: list[UpOptions] = []
     monkeypatch.setattr(up_module, "up", lambda options: seen.append(options) or 0)
     command_line.run(["up", *arguments])
@@ -50,6 +51,5 @@ def test_both_ways_read_the_same(arguments: list[str], monkeypatch: pytest.Monke
     ],
     ids=" ".join,
 )
-def test_everything_else_is_left_to_typer(arguments: list[str]) -> None:
-    """Typer handles help and mistakes."""
+def test_fast_parser_leaves_help_and_errors_to_typer(arguments: list[str]) -> None:
     assert read_plain_options(arguments) is None

@@ -19,8 +19,9 @@ LINES = [
 
 
 @pytest.mark.parametrize("arguments", LINES, ids=" ".join)
-def test_both_ways_read_the_same(arguments: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """Both parsers give the same options."""
+def test_fast_parser_agrees_with_typer(
+    arguments: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     seen: list[BrokerArguments] = []
     monkeypatch.setattr(broker_command, "broker", lambda options: seen.append(options) or 0)
     command_line.run(["broker", *arguments])
@@ -34,6 +35,5 @@ def test_both_ways_read_the_same(arguments: list[str], monkeypatch: pytest.Monke
     [["--help"], ["--node-id", "-1"], ["--node-id", "one"], ["--data"], ["--data="], ["stray"]],
     ids=" ".join,
 )
-def test_everything_else_is_left_to_typer(arguments: list[str]) -> None:
-    """Typer handles help and mistakes."""
+def test_fast_parser_leaves_help_and_errors_to_typer(arguments: list[str]) -> None:
     assert plain_values(BrokerArguments, arguments) is None

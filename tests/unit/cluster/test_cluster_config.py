@@ -32,7 +32,6 @@ def test_known_configs_cause_no_warning() -> None:
         assert shared_config({"num.partitions": 3, "broker.id": 0}) == {"num.partitions": 3}
 
 
-def test_names_must_be_strings() -> None:
-    """A swapped name and value is a mistake."""
+def test_config_names_must_be_strings() -> None:
     with pytest.raises(TypeError, match=r"^config must be a dict such as .*, not {3: "):
         Cluster(config={3: "num.partitions"})  # type: ignore[dict-item]

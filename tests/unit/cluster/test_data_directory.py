@@ -24,8 +24,7 @@ def claim(path: Path, node_id: int = 1, cluster_id: str | None = None) -> DataDi
     )
 
 
-def test_new_directory_says_whose_it_is(tmp_path: Path) -> None:
-    """The file is Kafka's, by name and by keys, and is none of the storage's files."""
+def test_new_data_directory_gets_meta_properties(tmp_path: Path) -> None:
     with claim(tmp_path / "deep" / "d", 3, "orders") as made:
         assert made.storage.list("") == []
         text = (tmp_path / "deep" / "d" / "meta.properties").read_text("utf-8")
@@ -44,8 +43,7 @@ def test_cluster_id_is_remembered(tmp_path: Path) -> None:
         assert (found.cluster_id, made.cluster_id) == ("orders", "drawn")
 
 
-def test_files_are_found_again(tmp_path: Path) -> None:
-    """The storage is the directory's, but for what says whose it is."""
+def test_reopened_data_directory_lists_its_log_files(tmp_path: Path) -> None:
     with claim(tmp_path) as made:
         made.storage.append("orders-0/1", b"abc")
     with claim(tmp_path) as found:
@@ -69,23 +67,20 @@ def test_another_brokers_directory_is_refused(
     claim(tmp_path, 1, "orders").close()
 
 
-def test_directory_in_use_is_refused_until_it_is_let_go(tmp_path: Path) -> None:
-    """Two brokers never write to the same files."""
+def test_data_directory_is_locked_until_closed(tmp_path: Path) -> None:
     with claim(tmp_path), pytest.raises(DataDirectoryRefused, match="in use by another broker"):
         claim(tmp_path)
     claim(tmp_path).close()
 
 
 @pytest.mark.parametrize("text", ["version=9\ncluster.id=a\nnode.id=1\ndirectory.id=b", "x"])
-def test_meta_file_that_is_not_understood_is_refused(tmp_path: Path, text: str) -> None:
-    """Nothing is guessed about a directory."""
+def test_invalid_meta_properties_is_refused(tmp_path: Path, text: str) -> None:
     (tmp_path / "meta.properties").write_text(text, "utf-8")
     with pytest.raises(DataDirectoryRefused, match="must have version=1"):
         claim(tmp_path)
 
 
-def test_directory_of_something_else_is_refused(tmp_path: Path) -> None:
-    """A directory with files and without an owner is nobody's to write to."""
+def test_directory_with_unrelated_files_is_refused(tmp_path: Path) -> None:
     (tmp_path / "thesis.tex").write_text("x", "utf-8")
     with pytest.raises(DataDirectoryRefused, match=r"not a data directory: .* thesis\.tex"):
         claim(tmp_path)
@@ -101,7 +96,7 @@ def test_directory_of_apache_kafka_is_refused(tmp_path: Path) -> None:
         claim(tmp_path / CLEAN)
 
 
-def test_half_written_meta_file_is_none(tmp_path: Path) -> None:
+def test_half_written_meta_properties_is_ignored(tmp_path: Path) -> None:
     """A process that died while it claimed the directory has not claimed it."""
     (tmp_path / "meta.properties.tmp").write_text("version=", "utf-8")
     with claim(tmp_path) as made:

@@ -12,7 +12,7 @@ from minikafka import Cluster
 
 @pytest.mark.kafka(brokers=1, schema_registry=True, hosts=["Registry.example"])
 @pytest.mark.realtime
-def test_only_the_given_names_are_served(kafka: Cluster) -> None:
+def test_registry_serves_only_the_allowed_host_names(kafka: Cluster) -> None:
     """Host names ignore the letter case."""
 
     def status(host: str) -> int:

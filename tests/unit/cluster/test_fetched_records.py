@@ -77,8 +77,7 @@ def test_aborted_transaction_is_dropped_and_the_next_of_that_producer_kept() -> 
     assert kept == [1, 2, 4]
 
 
-def test_abort_that_begins_later_leaves_what_is_before_it() -> None:
-    """A producer's committed transaction before an aborted one is shown."""
+def test_committed_transaction_before_an_aborted_one_is_kept() -> None:
     fetched = [
         batch(0, b"committed", producer_id=7),
         marker(1, producer_id=7),

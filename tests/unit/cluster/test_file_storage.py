@@ -64,8 +64,7 @@ def test_another_process_finds_what_was_written(storage: FileStorage, tmp_path: 
     again.close()
 
 
-def test_directory_goes_with_its_last_file(storage: FileStorage, tmp_path: Path) -> None:
-    """A deleted topic leaves nothing, and may come back under its name."""
+def test_directory_is_removed_with_its_last_file(storage: FileStorage, tmp_path: Path) -> None:
     for name in ("a-0/1", "a-0/2"):
         storage.append(name, b"x")
     storage.delete("a-0/1")
@@ -76,8 +75,7 @@ def test_directory_goes_with_its_last_file(storage: FileStorage, tmp_path: Path)
     assert (tmp_path / "a-0/1").read_bytes() == b"y"
 
 
-def test_more_files_than_may_be_open(storage: FileStorage) -> None:
-    """Descriptors are bounded, and a file that was closed is opened again at its end."""
+def test_storage_handles_more_files_than_its_descriptor_limit(storage: FileStorage) -> None:
     names = [f"t-{number}/1" for number in range(DESCRIPTORS_MAX + 5)]
     for name in names * 2:
         storage.append(name, b"ab")
@@ -106,10 +104,9 @@ def test_failed_append_leaves_nothing(
     assert b"".join(storage.read("a-0/1", 0, 100)) == b"whole!"
 
 
-def test_names_are_made_durable_once(
+def test_parent_directories_are_fsynced_only_once(
     storage: FileStorage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The first fsync of a file flushes its directory and the root too; later ones do not."""
     flushed: list[str] = []
     monkeypatch.setattr(file_storage, "fsync_directory", lambda path: flushed.append(path.name))
     storage.append("a-0/1", b"x")
@@ -120,7 +117,7 @@ def test_names_are_made_durable_once(
     assert len(flushed) == 2
 
 
-def test_names_that_a_file_system_confuses_stay_apart(
+def test_names_that_differ_only_in_case_stay_separate(
     storage: FileStorage, tmp_path: Path
 ) -> None:
     """If the file system knows case, links give `orders-0` its other spellings."""
@@ -197,8 +194,7 @@ def test_directory_with_a_file_of_another_program_stays(
 
 
 @pytest.mark.parametrize("write", [FileStorage.append, write_checkpoint])
-def test_file_that_appears_later_is_not_written(storage, tmp_path, write) -> None:
-    """Neither a new file nor a rename replaces what the storage has not listed."""
+def test_file_created_by_another_program_is_not_overwritten(storage, tmp_path, write) -> None:
     (tmp_path / "late").write_bytes(b"of a user")
     with pytest.raises(FileExistsError, match="late has appeared"):
         write(storage, "late", b"x")

@@ -80,8 +80,7 @@ async def test_storage_outlives_a_broker_and_ports_count_up() -> None:
     assert first.context() is not first.context()
 
 
-async def test_all_that_a_broker_does_is_done_in_its_context() -> None:
-    """Its tasks, its timers, its sockets, and what clients of this process ask of it."""
+async def test_each_broker_runs_in_its_own_contextvars_context() -> None:
     hosting = Apart()
     async with AsyncCluster(hosting=hosting) as cluster:
         await cluster.create_topic("orders", partitions=3)
@@ -92,7 +91,7 @@ async def test_all_that_a_broker_does_is_done_in_its_context() -> None:
     assert hosting.heard == {"b1": {"b1"}, "b2": {"b2"}, "b3": {"b3"}}
 
 
-async def test_each_start_has_an_incarnation_of_its_own() -> None:
+async def test_each_start_has_a_new_incarnation_id() -> None:
     """The controller must tell a broker from the one it was before (KIP-631)."""
     config = {"broker.session.timeout.ms": 600, "broker.heartbeat.interval.ms": 40}
     async with AsyncCluster(2, config, seed=7) as cluster:
@@ -111,8 +110,7 @@ async def test_each_start_has_an_incarnation_of_its_own() -> None:
         assert cluster.bootstrap_servers == servers
 
 
-async def test_only_who_crashed_is_booted() -> None:
-    """The error of a running broker differs from that of one that does not exist."""
+async def test_boot_refuses_a_running_or_unknown_broker() -> None:
     async with AsyncCluster(1) as cluster:
         for broker, message in ((1, "broker 1 is running"), (2, "there is no broker 2")):
             with pytest.raises(RuntimeError, match=message):

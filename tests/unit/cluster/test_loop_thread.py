@@ -83,8 +83,7 @@ def test_failure_to_open_is_raised_by_start_and_leaves_no_thread() -> None:
     assert own_threads() == []
 
 
-def test_close_twice_is_close_once() -> None:
-    """Closing again does nothing."""
+def test_close_is_idempotent() -> None:
     resource = Resource()
     thread = LoopThread(resource.open, resource.close)
     thread.start()
@@ -94,7 +93,6 @@ def test_close_twice_is_close_once() -> None:
 
 
 def test_call_after_close_is_refused() -> None:
-    """A closed cluster says so instead of waiting for ever."""
     resource = Resource()
     thread = LoopThread(resource.open, resource.close)
     thread.start()
@@ -134,7 +132,7 @@ def test_close_ends_the_call_of_another_thread() -> None:
 
 
 @pytest.mark.long  # waits for the 30 s that users get
-def test_close_ends_although_the_loop_is_blocked() -> None:
+def test_close_times_out_if_the_loop_is_blocked() -> None:
     """The error names the blocking call, and the thread ends when that call returns."""
     resource, begun, free = Resource(), threading.Event(), threading.Event()
     thread = LoopThread(resource.open, resource.close)

@@ -66,8 +66,7 @@ async def test_started_node_answers_and_is_unfenced() -> None:
 
 
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
-async def test_clients_cannot_say_what_only_brokers_say(transport: Transport) -> None:
-    """A request between brokers closes a client's connection."""
+async def test_client_listener_rejects_inter_broker_requests(transport: Transport) -> None:
     broker = node(transport)
     await broker.start()
     await broker.ready(asyncio.get_running_loop().time() + PATIENCE_S)
@@ -76,8 +75,7 @@ async def test_clients_cannot_say_what_only_brokers_say(transport: Transport) ->
     await broker.stop()
 
 
-async def test_not_ready_in_time_is_an_error() -> None:
-    """A deadline that has passed is not waited for."""
+async def test_ready_times_out_after_its_deadline() -> None:
     broker = node()
     await broker.start()
     with pytest.raises(TimeoutError, match="broker 1"):
@@ -85,8 +83,7 @@ async def test_not_ready_in_time_is_an_error() -> None:
     await broker.stop()
 
 
-async def test_taken_port_leaves_nothing_behind() -> None:
-    """`stop` clears up what had come up, and may be called without a start, too."""
+async def test_node_can_be_stopped_after_a_failed_start() -> None:
     first = node()
     await first.start()
     await first.ready(asyncio.get_running_loop().time() + PATIENCE_S)
@@ -109,8 +106,7 @@ async def test_clients_are_refused_until_the_broker_is_unfenced() -> None:
     await broker.stop()
 
 
-async def test_broker_that_cannot_let_clients_in_says_so() -> None:
-    """Somebody else may come to listen on the port between its start and its registration."""
+async def test_node_reports_a_port_taken_before_it_could_listen() -> None:
     loop = asyncio.get_running_loop()
     told: list[str] = []
     loop.set_exception_handler(lambda _, context: told.append(context["message"]))
@@ -126,8 +122,7 @@ async def test_broker_that_cannot_let_clients_in_says_so() -> None:
     assert told == ["broker 1 cannot accept clients"]
 
 
-async def test_parts_are_there_only_after_the_start() -> None:
-    """Asking for them earlier is a mistake that says so."""
+async def test_accessing_the_broker_before_start_is_an_error() -> None:
     broker = node()
     with pytest.raises(AssertionError, match="not started"):
         _ = broker.broker

@@ -20,12 +20,10 @@ def state(leader: int | None) -> PartitionState:
     )
 
 
-def test_line_names_leader_isr_and_offsets() -> None:
-    """The line lists the replicas in assignment order and the ISR in ascending order."""
+def test_partition_state_prints_leader_isr_and_offsets() -> None:
     expected = "orders-2: leader=b3 epoch=5 replicas=3,1 isr=1,3 b3[0,9) hw=8"
     assert str(state(leader=3)) == expected
 
 
-def test_line_says_when_there_is_no_leader() -> None:
-    """No leader is a word, not a number."""
+def test_leaderless_partition_prints_leader_none() -> None:
     assert "leader=none" in str(state(leader=None))

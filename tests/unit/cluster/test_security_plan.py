@@ -17,8 +17,7 @@ pytestmark = pytest.mark.realtime
 USERS = {"app": "secret", "audit": 'o"t'}
 
 
-def test_settings_of_each_client() -> None:
-    """Names, passwords and certificates, by the names of each library."""
+def test_tls_settings_use_the_names_of_each_client_library() -> None:
     with Cluster(1, {"ssl.client.auth": "required"}, security="ssl") as cluster:
         servers, ca_file = cluster.bootstrap_servers, cluster.ca_file
         python = cluster.client_settings("kafka-python")
@@ -41,8 +40,7 @@ def test_settings_of_each_client() -> None:
         cluster.client_settings("java", user="app")
 
 
-def test_settings_of_users() -> None:
-    """The first one is the default."""
+def test_sasl_settings_use_the_first_or_the_named_user() -> None:
     with Cluster(1, security="SASL_PLAINTEXT", users=USERS) as cluster:
         servers = cluster.bootstrap_servers
         assert cluster.client_settings("confluent-kafka") == {
@@ -76,8 +74,7 @@ def test_plaintext_needs_addresses_only() -> None:
         Cluster(users=USERS)
 
 
-def test_keystore_of_the_user(tmp_path: Path) -> None:
-    """It replaces the certificates of minikafka; one that cannot be read is an error."""
+def test_configured_keystore_replaces_the_generated_certificate(tmp_path: Path) -> None:
     files = TlsFiles(tmp_path)
     config = {"ssl.keystore.location": files.issue("broker", "localhost", "127.0.0.1")}
     with Cluster(1, config, security="ssl") as cluster:

@@ -47,10 +47,9 @@ def test_cluster_id_follows_from_the_voters_alone() -> None:
         (5, ("0.0.0.0", 7), (socket.gethostname(), 0)),
     ],
 )
-async def test_brokers_are_told_an_address_they_can_reach(
+async def test_broker_advertises_a_reachable_inter_broker_address(
     node_id: int, broker_listen: tuple[str, int] | None, told: tuple[str, int]
 ) -> None:
-    """That of the list for a voter; else where it listens, by name where that is everywhere."""
     options = StandaloneOptions(
         node_id, {1: ("voter", 9193)}, ("10.0.0.5", 0), broker_listen=broker_listen
     )
@@ -87,8 +86,9 @@ async def test_every_start_is_another_incarnation(tmp_path: Path) -> None:
         "orders-0/compaction-checkpoint",
     ],
 )
-async def test_damaged_file_is_named_and_stays(tmp_path: Path, name: str) -> None:
-    """A broker that cannot read its data does not start without it."""
+async def test_damaged_file_fails_the_start_and_is_left_untouched(
+    tmp_path: Path, name: str
+) -> None:
     options = alone(data=tmp_path)
     broker = StandaloneBroker(options)
     await broker.start()
@@ -118,7 +118,7 @@ async def test_damaged_file_is_named_and_stays(tmp_path: Path, name: str) -> Non
         (ApiKey.REMOVE_RAFT_VOTER, "removing", {}),
     ],
 )
-async def test_fixed_voters_do_not_change(
+async def test_static_quorum_rejects_voter_changes(
     api: ApiKey, change: str, fields: dict[str, Any]
 ) -> None:
     """The message is Kafka's own for voters from `controller.quorum.voters`."""
@@ -134,8 +134,7 @@ async def test_fixed_voters_do_not_change(
     )
 
 
-async def test_what_keeps_a_broker_out_is_told() -> None:
-    """The controller's refusal, for as long as it is refused."""
+async def test_registration_error_is_reported() -> None:
     voter = StandaloneBroker(alone(cluster_id="one"))
     await voter.start()
     await voter.ready()
@@ -155,10 +154,9 @@ async def test_what_keeps_a_broker_out_is_told() -> None:
     await voter.stop()
 
 
-async def test_disk_that_fails_is_heard_of(
+async def test_disk_failure_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The first failure is told, and nothing more is written."""
     broker = StandaloneBroker(alone(data=tmp_path))
     await broker.start()
     await broker.ready()

@@ -34,7 +34,6 @@ async def test_servers_are_asked_until_one_knows_the_voters(
     assert asked == [("a", 1), ("b", 2)] * 2
 
 
-async def test_error_names_the_last_reason() -> None:
-    """Nothing listens at the only address."""
+async def test_voter_discovery_times_out_if_no_server_answers() -> None:
     with pytest.raises(TimeoutError, match=re.escape("no controller found within 0.2 s")):
         await find_voters([("127.0.0.1", 1)], 0.2)

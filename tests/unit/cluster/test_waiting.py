@@ -18,8 +18,7 @@ def unused() -> str:
     raise AssertionError("no message is needed")
 
 
-async def test_condition_that_holds_needs_no_change() -> None:
-    """A predicate that is true is not waited for."""
+async def test_wait_returns_at_once_if_the_condition_holds() -> None:
     await Changes().wait_until(holds(lambda: True), 0.0, unused)
 
 
@@ -38,16 +37,14 @@ async def test_change_wakes_the_waiter_in_the_same_turn() -> None:
 
 
 @pytest.mark.realtime
-async def test_condition_that_no_broker_reports_is_seen_too() -> None:
-    """A predicate may ask about a client: it is asked again without any change."""
+async def test_condition_is_polled_even_without_a_cluster_change() -> None:
     seen: list[int] = []
     asyncio.get_running_loop().call_soon(seen.append, 1)
     await Changes().wait_until(holds(lambda: bool(seen)), 5.0, unused)
 
 
 @pytest.mark.realtime
-async def test_failure_shows_how_the_cluster_stands() -> None:
-    """The message of a wait that failed has the limit and the state."""
+async def test_timeout_message_includes_the_cluster_state() -> None:
     with pytest.raises(TimeoutError, match=r"after 0\.02 s(.|\n)*leader=none"):
         await Changes().wait_until(holds(lambda: False), 0.02, lambda: "orders-0: leader=none")
 
@@ -65,8 +62,7 @@ def failing(*errors: Exception) -> Callable[[], bool]:
 
 
 @pytest.mark.realtime
-async def test_error_that_a_client_would_retry_means_not_yet() -> None:
-    """Elections, new topics, loading coordinators and lost connections do not end a wait."""
+async def test_retriable_error_does_not_end_the_wait() -> None:
     condition = failing(
         KafkaError(ErrorCode.LEADER_NOT_AVAILABLE),
         KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
@@ -77,8 +73,7 @@ async def test_error_that_a_client_would_retry_means_not_yet() -> None:
     await Changes().wait_until(holds(condition), 5.0, unused)
 
 
-async def test_lasting_error_ends_the_wait() -> None:
-    """An error that no retry repairs, or that is not Kafka's, reaches the caller at once."""
+async def test_non_retriable_error_ends_the_wait() -> None:
     for error in (KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED), ZeroDivisionError()):
         with pytest.raises(type(error)):
             await Changes().wait_until(holds(failing(error)), 5.0, unused)
@@ -94,7 +89,7 @@ async def test_failure_names_the_last_error() -> None:
         await Changes().wait_until(holds(condition), 0.0, lambda: "state")
 
 
-async def test_coroutine_function_is_no_condition() -> None:
+async def test_async_predicate_is_refused() -> None:
     """A coroutine is true, so the wait would end at once."""
 
     async def condition() -> bool:

@@ -68,21 +68,18 @@ async def test_console_is_at_the_root_under_a_strict_policy() -> None:
         "/console/C:%5Cwindows",
     ],
 )
-async def test_no_other_path_leads_to_a_file(path: str) -> None:
-    """Other paths are 404, in every notation."""
+async def test_unknown_console_paths_are_404(path: str) -> None:
     answer = await ask(path)
     assert answer.status == 404
     assert decode(answer.body, "json")["error"]["name"] == "RESOURCE_NOT_FOUND"
 
 
-async def test_pages_are_only_read() -> None:
-    """Methods other than GET are 405."""
+async def test_console_pages_allow_only_get() -> None:
     answer = await ask("/", method="POST")
     assert (answer.status, answer.headers["Allow"]) == (405, "GET")
 
 
-async def test_page_needs_no_token_and_no_stranger_gets_it() -> None:
-    """The page needs no token, but the rules for Host and Origin hold."""
+async def test_console_needs_no_token_but_checks_host_and_origin() -> None:
     admission = Admission(token="s3cret")
     assert (await ask("/", admission=admission)).status == 200
     assert (await ask("/v1/cluster", admission=admission)).status == 401
@@ -91,8 +88,7 @@ async def test_page_needs_no_token_and_no_stranger_gets_it() -> None:
     assert (await ask("/console/app.js", **{"Sec-Fetch-Site": "cross-site"})).status == 403
 
 
-def test_every_file_is_sent_as_what_it_is() -> None:
-    """Every file in the folder has a path and a content type, and so has the shared picture."""
+def test_every_console_file_is_served() -> None:
     names = {path.name for path in FOLDER.iterdir() if path.is_file()}
     names |= {path.name for path in SHARED.iterdir() if path.suffix in (".css", ".js")}
     assert {"/" if n == "index.html" else f"/console/{n}" for n in names} == set(PAGES)
@@ -115,7 +111,7 @@ def test_every_file_that_is_referred_to_is_there() -> None:
     assert wanted | {"/"} == set(PAGES)
 
 
-def test_page_has_no_script_or_style_of_its_own() -> None:
+def test_page_has_no_inline_script_or_style() -> None:
     """The Content-Security-Policy forbids inline scripts and styles, and other hosts."""
     page = PAGES["/"].body.decode()
     assert not re.search(r"<script(?![^>]*\ssrc=)|<style|\sstyle=|\son\w+=", page)
@@ -133,8 +129,7 @@ def test_every_id_that_a_script_looks_for_is_in_the_page() -> None:
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.name)
-def test_no_text_becomes_markup_or_code(path: Path) -> None:
-    """Scripts write data only to textContent and attributes."""
+def test_scripts_use_no_inner_html_or_eval(path: Path) -> None:
     text = path.read_text("utf-8")
     ways = (
         r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function|srcdoc"

@@ -50,8 +50,7 @@ def after(events: Sequence[tuple[str, dict[str, Any]]], expression: str) -> Any:
     return json.loads(done.stdout)
 
 
-def test_record_is_followed_from_leader_to_consumers() -> None:
-    """The ends of the logs show who has it."""
+def test_history_shows_a_record_being_stored_replicated_and_committed() -> None:
     events = [
         ("hello", HELLO),
         ("offsets", offsets(5, b1=5, b2=5, b3=5)),
@@ -67,7 +66,7 @@ def test_record_is_followed_from_leader_to_consumers() -> None:
     ]
 
 
-def test_end_of_a_leader_is_told() -> None:
+def test_history_describes_a_leader_failover() -> None:
     """A reconnected page gets the state again, and repeats no broker."""
     leader = {"topic": "orders", "partition": 0, "leader": 2, "leader_epoch": 1}
     events = [
@@ -90,7 +89,7 @@ def test_end_of_a_leader_is_told() -> None:
     ]
 
 
-def test_memory_is_bounded() -> None:
+def test_history_keeps_a_bounded_number_of_steps() -> None:
     """The newest steps stay, and the last state of what has not changed since."""
     script = """(() => {
         for (let at = 10; at < 50_000; at += 1) {

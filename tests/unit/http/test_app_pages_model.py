@@ -66,15 +66,14 @@ def test_lag_is_the_distance_to_the_leaders_end() -> None:
     assert after(events, lag) == [0, 2, None]
 
 
-def test_rate_is_what_came_in_a_second_or_more() -> None:
+def test_rate_needs_an_interval_of_at_least_a_second() -> None:
     """A shorter interval would give an inexact rate."""
     rate = "model.rate()"
     assert after([HELLO, offsets(0, b1=0), offsets(500, b1=50)], rate) == 0
     assert after([HELLO, offsets(0, b1=0), offsets(2_000, b1=50)], rate) == 25
 
 
-def test_broker_that_goes_down_cannot_be_seen_any_more() -> None:
-    """Its offsets are unknown; leader and ISR stay until the controller changes them."""
+def test_lag_of_a_down_broker_is_unknown() -> None:
     down = ("broker", {"time_ms": 2, "id": 2, "state": "down", "fenced": False})
     events = [HELLO, offsets(1, b1=9, b2=9), down]
     assert after(events, "model.partition('orders', 0).lag(2)") is None
@@ -94,8 +93,7 @@ def test_links_are_cut_one_by_one_and_healed_at_once() -> None:
     assert after([HELLO, cut, ("heal", {"time_ms": 2})], "[...model.cuts]") == []
 
 
-def test_model_follows_what_the_feed_tells() -> None:
-    """The events of the server create and delete a topic in the model."""
+def test_console_model_applies_server_events() -> None:
     brokers = tuple(BrokerState(each, "up", False, "h", 9, None) for each in (1, 2))
     states = {1: ReplicaState(0, 5, 4, 4), 2: ReplicaState(0, 4, 4, 4)}
     partition = PartitionState("orders", 0, 1, 3, 0, (1, 2), frozenset({1}), (), states)

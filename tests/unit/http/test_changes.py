@@ -37,13 +37,11 @@ def told(before: Overview, after: Overview) -> list[tuple[str, dict[str, object]
     return [(each.kind, each.data) for each in at_once(change_steps(before, after))]
 
 
-def test_nothing_is_told_of_nothing() -> None:
-    """Equal overviews give no event."""
+def test_unchanged_cluster_emits_no_events() -> None:
     assert told(BEFORE, BEFORE) == []
 
 
-def test_new_leader_and_smaller_isr_are_told() -> None:
-    """Each change is one event with the previous value."""
+def test_leader_change_and_isr_shrink_emit_events() -> None:
     after = with_partition(leader=2, leader_epoch=1, partition_epoch=1, isr=frozenset({2}))
     place = {"topic": "orders", "partition": 0}
     assert told(BEFORE, after) == [
@@ -53,20 +51,18 @@ def test_new_leader_and_smaller_isr_are_told() -> None:
     ]
 
 
-def test_leader_that_came_back_in_between_shows_by_its_epoch() -> None:
-    """The leader epoch shows an election that the leader does not."""
+def test_epoch_bump_with_the_same_leader_emits_a_leader_event() -> None:
     ((kind, data),) = told(BEFORE, with_partition(leader_epoch=2))
     assert (kind, data["leader"], data["leader_epoch"]) == ("leader", 1, 2)
 
 
-def test_topic_made_anew_is_told_as_both() -> None:
-    """The topic id differs."""
+def test_recreated_topic_emits_deleted_and_created_events() -> None:
     anew = replace(TOPIC, topic_id="id-2")
     kinds = [kind for kind, _ in told(BEFORE, replace(BEFORE, topics={"orders": anew}))]
     assert kinds == ["topic_deleted", "topic_created", "leader", "replicas", "isr", "watermark"]
 
 
-def test_topics_are_not_deleted_by_brokers_that_are_all_down() -> None:
+def test_total_outage_emits_no_topic_deleted_event() -> None:
     """An overview without running brokers has no topics."""
     down = tuple(replace(each, condition="down", fenced=None) for each in BROKERS)
     after = Overview("c", None, -1, down, {}, NOW_MS)
@@ -74,8 +70,7 @@ def test_topics_are_not_deleted_by_brokers_that_are_all_down() -> None:
     assert [kind for kind, _ in told(after, BEFORE)] == ["broker", "broker", "controller"]
 
 
-def test_added_partition_is_told_from_its_beginning() -> None:
-    """Its leader, its replicas, its ISR and its watermark."""
+def test_added_partition_emits_its_initial_state() -> None:
     grown = replace(TOPIC, partitions=(PARTITION, replace(PARTITION, partition=1)))
     after = replace(BEFORE, topics={"orders": grown})
     assert [(kind, data["partition"]) for kind, data in told(BEFORE, after)] == [
@@ -86,14 +81,12 @@ def test_added_partition_is_told_from_its_beginning() -> None:
     ]
 
 
-def test_replicas_that_move_elsewhere_are_told() -> None:
-    """A reassignment adds replicas before they are in sync (KIP-455)."""
+def test_reassignment_emits_a_replicas_event() -> None:
     ((kind, data),) = told(BEFORE, with_partition(replicas=(1, 2, 3)))
     assert (kind, data["replicas"], data["previous"]) == ("replicas", [1, 2, 3], [1, 2])
 
 
-def test_offsets_of_all_that_moved_are_one_event() -> None:
-    """The first event has all offsets, later ones only the changed offsets."""
+def test_offsets_event_is_emitted_only_for_changed_offsets() -> None:
     first = offsets_event(None, BEFORE)
     assert first is not None
     ends = {"1": 5, "2": 5}
@@ -106,7 +99,7 @@ def test_offsets_of_all_that_moved_are_one_event() -> None:
     assert after.data["topics"]["orders"][0]["log_end_offsets"] == {"1": 7, "2": 5}
 
 
-def test_offsets_of_a_new_leader_are_told_without_a_record() -> None:
+def test_leader_change_emits_an_offsets_event_without_new_records() -> None:
     """A new leader has another high watermark; without a leader it is None."""
     after = offsets_event(BEFORE, with_partition(leader=None))
     assert after is not None

@@ -51,7 +51,7 @@ def refusal(value: object, kind: Any) -> str:
     ("value", "read"),
     [(None, None), (b"\xff", b"\xff"), ("é", "é".encode()), ({"base64": "/w=="}, b"\xff")],
 )
-def test_bytes_have_three_forms(value: object, read: object) -> None:
+def test_bytes_field_accepts_binary_text_or_base64(value: object, read: object) -> None:
     """A string is UTF-8, and not Base64 as in msgspec."""
     assert checked(value, Blob | None, "it") == read
 

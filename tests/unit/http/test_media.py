@@ -27,16 +27,14 @@ BOTH: tuple[Media, Media] = ("json", "msgpack")
         ("Application/MsgPack", "msgpack"),
     ],
 )
-def test_answer_is_in_what_the_client_likes_best(accept: str | None, media: Media) -> None:
-    """The default is JSON."""
+def test_response_format_follows_the_accept_header(accept: str | None, media: Media) -> None:
     assert media_asked_for(accept) == media
 
 
 @pytest.mark.parametrize(
     "accept", ["text/html", "application/json;q=0", "application/json;q=x"]
 )
-def test_client_that_takes_neither_gets_406(accept: str) -> None:
-    """The client accepts neither format."""
+def test_unsupported_accept_header_gets_406(accept: str) -> None:
     with pytest.raises(HttpError) as caught:
         media_asked_for(accept)
     assert caught.value.status == 406
@@ -53,8 +51,7 @@ def test_body_in_another_type_gets_415(content_type: str) -> None:
 
 
 @given(data=st.none() | st.binary(), media=st.sampled_from(BOTH))
-def test_bytes_come_back_as_they_went(data: bytes | None, media: Media) -> None:
-    """Any bytes and null survive both formats."""
+def test_bytes_round_trip_in_json_and_msgpack(data: bytes | None, media: Media) -> None:
     assert checked(decode(encode(data, media), media), Blob | None, "v") == data
 
 

@@ -54,8 +54,7 @@ def test_every_metric_has_help_type_and_a_sample() -> None:
     assert {match[1] for match in LINE.finditer(text()) if match} >= set(METRICS)
 
 
-def test_samples_say_what_is_there() -> None:
-    """Leader, ISR, offsets, sizes, lag."""
+def test_metrics_reflect_the_cluster_state() -> None:
     lines = text().splitlines()
     for line in (
         "minikafka_controller -1",

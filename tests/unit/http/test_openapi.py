@@ -33,22 +33,20 @@ def test_every_route_is_described_once() -> None:
     assert len(set(described)) == len(ROUTES)
 
 
-def test_operations_have_names_of_their_own() -> None:
+def test_operation_ids_are_unique_identifiers() -> None:
     """Generated clients have a function for each name."""
     names = [each.name for each in ROUTES]
     assert len(set(names)) == len(names)
     assert all(name.isidentifier() for name in names)
 
 
-def test_every_reference_leads_somewhere() -> None:
-    """Every reference has a schema, and every schema a reference."""
+def test_schema_references_and_definitions_match() -> None:
     used = {each.removeprefix("#/components/schemas/") for each in references(DOCUMENT)}
     assert used == set(DOCUMENT["components"]["schemas"])
 
 
 @pytest.mark.parametrize("route", ROUTES, ids=lambda route: route.name)
-def test_operation_says_all_that_a_caller_needs(route: Any) -> None:
-    """It has all path parameters, statuses and both formats."""
+def test_operation_documents_its_parameters_statuses_and_formats(route: Any) -> None:
     operation = DOCUMENT["paths"][route.path][route.method.lower()]
     in_path = [each["name"] for each in operation["parameters"] if each["in"] == "path"]
     assert all(f"{{{name}}}" in route.path for name in in_path)
@@ -62,8 +60,7 @@ def test_operation_says_all_that_a_caller_needs(route: Any) -> None:
     assert ("requestBody" in operation) == (route.body is not None)
 
 
-def test_schemas_are_sound() -> None:
-    """Required names are properties, and defaults are within the bounds."""
+def test_schemas_have_consistent_required_fields_and_defaults() -> None:
     for name, schema in DOCUMENT["components"]["schemas"].items():
         if "properties" in schema:
             assert set(schema.get("required", ())) <= set(schema["properties"]), name

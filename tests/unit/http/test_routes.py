@@ -42,8 +42,7 @@ def test_path_finds_its_route_and_its_parameters_are_unquoted() -> None:
 
 
 @pytest.mark.parametrize("path", ["/", "/v1", "/v1/topics/a/b", "//v1/topics", ""])
-def test_other_path_is_404(path: str) -> None:
-    """An additional slash makes a different path."""
+def test_unknown_path_is_404(path: str) -> None:
     assert refused("GET", path).status == 404
 
 
@@ -54,19 +53,16 @@ def test_empty_name_in_a_path_is_400() -> None:
         read_parameters(route, texts, [("start", "1")])
 
 
-def test_other_method_is_405_and_says_which_there_are() -> None:
-    """The Allow header lists the methods."""
+def test_unsupported_method_is_405_with_an_allow_header() -> None:
     refusal = refused("PUT", "/v1/topics")
     assert (refusal.status, refusal.headers) == (405, {"Allow": "GET, POST"})
 
 
-def test_path_that_is_no_utf8_is_400() -> None:
-    """The path is not valid UTF-8."""
+def test_path_with_invalid_utf8_is_400() -> None:
     assert refused("GET", "/v1/topics/%C3").status == 400
 
 
-def test_parameters_of_path_and_query_come_together() -> None:
-    """Missing parameters get their defaults."""
+def test_path_and_query_parameters_are_merged_with_defaults() -> None:
     route, texts = find_route(ROUTES, "GET", "/v1/topics/a")
     assert read_parameters(route, texts, [("start", "3")]) == {
         "topic": "a",
@@ -85,7 +81,7 @@ def test_parameters_of_path_and_query_come_together() -> None:
         [("start", "1"), ("topic", "b")],
     ],
 )
-def test_query_that_does_not_fit_is_400(query: list[tuple[str, str]]) -> None:
+def test_invalid_query_is_400(query: list[tuple[str, str]]) -> None:
     """Missing, unknown and repeated parameters are errors."""
     route, texts = find_route(ROUTES, "GET", "/v1/topics/a")
     with pytest.raises(HttpError) as caught:

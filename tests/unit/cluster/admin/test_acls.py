@@ -20,8 +20,7 @@ def sent(cluster, topic, user="app"):
     return errors[0] and errors[0].code()
 
 
-def test_first_acl_switches_the_authorizer_on_and_restore_off():
-    """Only the ACLs allow something afterwards, also on a broker that starts again."""
+def test_first_acl_enables_the_authorizer_and_restore_disables_it():
     users = {"app": "secret", "other": "secret"}
     with Cluster(1, security="sasl_plaintext", users=users) as cluster:
         for topic in ("orders", "orders-eu", "audit"):

@@ -36,8 +36,7 @@ async def chooses(cluster):
         assert await found_by_clients(cluster, "pay", 1) == broker
 
 
-async def test_on_sockets():
-    """A stopped broker and a missing name are refused."""
+async def test_leader_and_coordinators_can_be_moved_to_any_running_broker():
     async with AsyncCluster(4) as cluster:
         await chooses(cluster)
         await cluster.crash(4)
@@ -48,8 +47,7 @@ async def test_on_sockets():
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_in_a_simulation_with_slow_links(seed):
-    """No invariant breaks."""
+def test_leader_and_coordinators_can_be_moved_over_slow_simulated_links(seed):
 
     async def scenario(s):
         s.cluster.network.set_link([1, 2], [3, 4], latency=(0.01, 0.2))
@@ -58,8 +56,7 @@ def test_in_a_simulation_with_slow_links(seed):
     assert sim.run(scenario, seed=seed, brokers=4).error is None
 
 
-async def test_from_the_command_line_over_http(capsys):
-    """A topic that does not exist is one line."""
+async def test_move_leader_and_move_coordinator_commands_work_over_http(capsys):
     async with AsyncCluster(2) as cluster, HttpServer(cluster, port=0) as server:
         await cluster.create_topic("orders")
 

@@ -50,7 +50,9 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-def test_stores_of_each_format(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_pem_and_pkcs12_stores_are_accepted(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """A path may be relative, and a value may have lost its line breaks."""
     monkeypatch.chdir(folder)
     assert opened(
@@ -73,7 +75,7 @@ def test_stores_of_each_format(folder: Path, monkeypatch: pytest.MonkeyPatch) ->
     ("module", "mechanism"),
     [(PLAIN, "PLAIN"), (SCRAM, "PLAIN"), (SCRAM, "SCRAM-SHA-256"), (SCRAM, "scram-sha-512")],
 )
-def test_login_modules(module: str, mechanism: str) -> None:
+def test_plain_and_scram_login_modules_are_accepted(module: str, mechanism: str) -> None:
     """Kafka's clients accept the module of SCRAM for PLAIN, too."""
     assert opened(
         "Sasl_Plaintext", sasl_mechanism=mechanism, sasl_jaas_config=f"{module} {LOGIN}"
@@ -100,14 +102,14 @@ def test_login_modules(module: str, mechanism: str) -> None:
         ),
     ],
 )
-def test_login_that_cannot_work(settings: dict[str, str], message: str) -> None:
-    """The error names the setting and an example or the choices."""
+def test_invalid_sasl_settings_are_refused_with_the_fix(
+    settings: dict[str, str], message: str
+) -> None:
     with pytest.raises(ConfigError, match=message):
         opened("SASL_SSL", **settings)
 
 
-def test_unknown_protocol() -> None:
-    """The error lists the protocols."""
+def test_unknown_security_protocol_is_refused() -> None:
     with pytest.raises(ConfigError, match=r"^security\.protocol must be one of .*, not 'TLS'"):
         opened("tls")
 
@@ -132,16 +134,17 @@ def test_unknown_protocol() -> None:
         ({"enabled_protocols": "SSLv3"}, "^ssl.enabled.protocols must have one of"),
     ],
 )
-def test_stores_that_cannot_be_used(
+def test_unusable_tls_settings_are_refused_with_the_fix(
     settings: dict[str, str], message: str, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The error names the setting or the file, and the fix."""
     monkeypatch.chdir(folder)
     with pytest.raises(ConfigError, match=message):
         opened("SSL", **{f"ssl_{name}": value for name, value in settings.items()})
 
 
-def test_settings_of_other_clients(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_java_settings_are_translated_for_other_clients(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Paths become absolute, because the client may run in another directory."""
     monkeypatch.chdir(folder)
     given = {"ssl_truststore_location": "ca.pem", "ssl_keystore_location": "ca-1.pem"}
@@ -168,10 +171,9 @@ def test_settings_of_other_clients(folder: Path, monkeypatch: pytest.MonkeyPatch
         {"ssl_truststore_certificates": "ca.pem"},
     ],
 )
-def test_stores_that_other_clients_cannot_read(
+def test_java_only_stores_are_refused_for_other_clients(
     settings: dict[str, str], folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The error names the setting."""
     monkeypatch.chdir(folder)
     if "ssl_truststore_certificates" in settings:
         settings = {"ssl_truststore_certificates": Path("ca.pem").read_text()}

@@ -47,22 +47,19 @@ async def server(answer: bytes | None) -> AsyncIterator[int]:
         (b"\x00\x00\x00\x01\x00", "does not speak Kafka"),
     ],
 )
-async def test_what_is_no_broker_is_named_as_such(answer: bytes, said: str) -> None:
-    """Any answer but a right one closes the connection with an error that can be shown."""
+async def test_non_kafka_response_raises_connection_lost(answer: bytes, said: str) -> None:
     async with server(answer) as port:
         with pytest.raises(ConnectionLost, match=said):
             await ClientConnection.open("127.0.0.1", port, "test", timeout_s=5.0)
 
 
-async def test_silent_broker_is_given_up() -> None:
-    """An answer is waited for as long as the time limit says, no longer."""
+async def test_silent_broker_times_out() -> None:
     async with server(None) as port:
         with pytest.raises(ConnectionLost, match="did not answer in time"):
             await ClientConnection.open("127.0.0.1", port, "test", timeout_s=0.05)
 
 
-async def test_closed_port_is_named() -> None:
-    """Where nobody listens, the message has the address and the reason."""
+async def test_connection_refused_error_names_the_address() -> None:
     async with server(b"") as port:
         pass
     with pytest.raises(ConnectionLost, match=f"127.0.0.1:{port}: Connection refused"):

@@ -33,20 +33,18 @@ KNOWN = {
 
 
 @pytest.mark.parametrize(("key", "signed"), KNOWN.items())
-def test_hash_is_the_one_of_the_java_client(key: bytes, signed: int) -> None:
-    """The 32-bit hash equals Java's, read as unsigned."""
+def test_murmur2_matches_the_java_client(key: bytes, signed: int) -> None:
     assert murmur2(key) == signed % (1 << 32)
 
 
 @pytest.mark.parametrize("partitions", [1, 2, 7])
-def test_every_key_has_a_partition_of_the_topic(partitions: int) -> None:
+def test_keys_map_to_valid_partitions(partitions: int) -> None:
     """The partition is below the count, also where the hash has its sign bit set."""
     chosen = {partition_for_key(b"%d" % number, partitions) for number in range(200)}
     assert chosen == set(range(partitions))
 
 
-def test_partitions_are_those_of_another_client() -> None:
-    """aiokafka follows Java, too: for keys of each length, the empty one included."""
+def test_partitioner_matches_aiokafka() -> None:
     partitions = list(range(7))
     for key in (bytes(range(200, 200 + length)) for length in range(20)):
         assert partition_for_key(key, 7) == DefaultPartitioner()(key, partitions, partitions)
@@ -137,8 +135,9 @@ def test_none_with_a_key_is_a_tombstone() -> None:
         ("a", None, {1: "v"}, "headers must be a dict such as"),
     ],
 )
-def test_mistake_is_named(values: Any, key: Any, headers: Any, message: str) -> None:
-    """The error names the argument, and the record."""
+def test_unencodable_value_key_or_header_is_named_in_the_error(
+    values: Any, key: Any, headers: Any, message: str
+) -> None:
     with pytest.raises(TypeError, match=f"^{re.escape(message)}"):
         outgoing_records("values", values, key, headers)
 

@@ -44,8 +44,7 @@ def test_unfinished_compaction_changes_nothing(tmp_path: Path) -> None:
     assert names(tmp_path) == ["0.log.swap", "10.log", "20.log"]
 
 
-def test_large_files_are_mapped(tmp_path: Path) -> None:
-    """The content is the same."""
+def test_large_segment_is_memory_mapped(tmp_path: Path) -> None:
     content = b"records".ljust(module.MAPPED_FROM_BYTES)
     (tmp_path / "0.log").write_bytes(content)
     mapped = file_content(tmp_path / "0.log")

@@ -9,8 +9,7 @@ from minikafka.cluster.importing.stored_topics import stored_topics
 from tests.support.kafka_data import CLEAN, RUNNING, unpack_kafka_data
 
 
-def test_topics_of_kafka_are_read(tmp_path: Path) -> None:
-    """With their ids, numbers of partitions and configs; a torn end does not matter."""
+def test_topics_are_read_from_apache_kafkas_metadata_log(tmp_path: Path) -> None:
     unpack_kafka_data(tmp_path)
     log = tmp_path / RUNNING / "__cluster_metadata-0" / f"{0:020}.log"
     log.write_bytes(log.read_bytes()[:-5])
@@ -23,7 +22,7 @@ def test_topics_of_kafka_are_read(tmp_path: Path) -> None:
         assert f"{profiles.topic_id.bytes[0]:02x}" == "7e"
 
 
-def test_unreadable_metadata_is_no_metadata(tmp_path: Path) -> None:
+def test_missing_or_unreadable_metadata_log_gives_no_topics(tmp_path: Path) -> None:
     """The partitions alone then determine the topics."""
     assert stored_topics(tmp_path) is None
     unpack_kafka_data(tmp_path)

@@ -39,7 +39,7 @@ def told(config: dict[str, str], *arguments: object, brokers: int = 1) -> list[l
         (LISTENERS | ADVERTISED, ("", 7, "other"), ":7 other:19092"),
     ],
 )
-def test_addresses(
+def test_arguments_and_configs_determine_bound_and_advertised_addresses(
     config: dict[str, str], arguments: tuple[str | None, int | None, str | None], expected: str
 ) -> None:
     """`host` and `port` replace `listeners`; `advertised.listeners` applies in any case."""
@@ -70,8 +70,7 @@ def test_ports_of_close_listeners_do_not_collide(second: int, brokers: int, step
     assert len(ports) == len(set(ports)) == 2 * brokers
 
 
-def test_ports_must_exist_for_every_broker() -> None:
-    """The error has the highest port of the first broker."""
+def test_port_range_that_exceeds_65535_is_refused() -> None:
     expected = r"^port must be between 0 and 65533 for 3 brokers, not 65534$"
     with pytest.raises(ValueError, match=expected):
         Cluster(port=65534)
@@ -81,7 +80,6 @@ def test_ports_must_exist_for_every_broker() -> None:
 
 
 def test_security_is_the_protocol_and_the_name_of_the_only_listener() -> None:
-    """Case does not matter."""
     found = listeners_of(BrokerConfig.parse(1, {}), 1, security="sasl_SSL").first[0]
     assert (found.name, found.protocol) == ("SASL_SSL", "SASL_SSL")
 
@@ -97,13 +95,13 @@ def test_security_is_the_protocol_and_the_name_of_the_only_listener() -> None:
         (LISTENERS, "ssl", "give security or the config `listeners`, not both"),
     ],
 )
-def test_security_that_cannot_be(config: dict[str, str], security: str, message: str) -> None:
-    """The error has what to give instead."""
+def test_invalid_or_conflicting_security_argument_is_refused(
+    config: dict[str, str], security: str, message: str
+) -> None:
     with pytest.raises(ValueError, match=message):
         listeners_of(BrokerConfig.parse(1, config), 1, security=security)
 
 
-def test_listener_of_a_single_argument_has_the_usual_name() -> None:
-    """Clients and brokers call it PLAINTEXT, as Kafka does without `listeners`."""
+def test_default_listener_is_named_plaintext() -> None:
     found = listeners_of(BrokerConfig.parse(1, {}), 1, "127.0.0.1", 9092)
     assert found == ClusterListeners((ClientListener("127.0.0.1", 9092, name="PLAINTEXT"),))

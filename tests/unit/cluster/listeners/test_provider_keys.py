@@ -49,8 +49,9 @@ def serving(pages: dict[str, str], keystore: str | None = None) -> Iterator[str]
 
 
 @pytest.mark.parametrize("prefix", ["", "listener.name.sasl_plaintext.", OWN])
-def test_each_spelling_demands_signed_tokens(tmp_path: Path, prefix: str) -> None:
-    """The default user is no way around them."""
+def test_jwks_url_under_any_config_prefix_requires_signed_tokens(
+    tmp_path: Path, prefix: str
+) -> None:
     provider, path = Provider(), tmp_path / "the keys.json"
     path.write_text(provider.key_set, "utf-8-sig")
     config = {prefix + name: text for name, text in (EXPECTED | {URL: path.as_uri()}).items()}
@@ -78,7 +79,7 @@ def test_audience_and_issuer_can_be_unverified(tmp_path: Path) -> None:
         assert not accepts_token(cluster.bootstrap_servers, provider.token())
 
 
-def test_keys_of_a_url_are_renewed() -> None:
+def test_jwks_keys_are_refreshed() -> None:
     """A token with an unknown key causes that, and so does the period on the cluster's clock."""
     first, second, third = Provider("1"), Provider("2"), Provider("3")
     pages = {"/keys": first.key_set}
@@ -95,8 +96,7 @@ def test_keys_of_a_url_are_renewed() -> None:
         until(lambda: not accepts_token(servers, second.token()), "the old key is still valid")
 
 
-def test_provider_with_tls(tmp_path: Path) -> None:
-    """As in Kafka, the options of JAAS name its authority."""
+def test_https_jwks_endpoint_uses_the_truststore_from_jaas(tmp_path: Path) -> None:
     provider, files = Provider(), TlsFiles(tmp_path)
     with serving({"/keys": provider.key_set}, files.issue("idp", "127.0.0.1")) as url:
         config = EXPECTED | {URL: f"{url}/keys"}
@@ -113,8 +113,7 @@ def test_provider_with_tls(tmp_path: Path) -> None:
     ("path", "cause"),
     [("/none", "HTTP Error 404"), ("/page", "is malformed"), ("/about", "use the jwks_uri")],
 )
-def test_url_without_keys_ends_the_start(path: str, cause: str) -> None:
-    """The error names the config and the cause."""
+def test_invalid_jwks_endpoint_fails_the_start(path: str, cause: str) -> None:
     pages = {"/page": "<html>", "/about": '{"jwks_uri": "/keys"}'}
     with serving(pages) as url, pytest.raises(ConfigError, match=f"{URL}=.*{cause}"):
         Cluster(1, EXPECTED | {URL: url + path}, security="sasl_plaintext").start()

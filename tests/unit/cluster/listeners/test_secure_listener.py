@@ -53,8 +53,7 @@ def users(cluster: AsyncCluster) -> list[Principal]:
     return [each.session.principal for each in server._connections]
 
 
-async def test_certificate_names_the_user(tmp_path: Path) -> None:
-    """After the rules of the config."""
+async def test_client_certificate_is_mapped_to_the_principal(tmp_path: Path) -> None:
     files = TlsFiles(tmp_path)
     config = {
         "ssl.keystore.location": files.issue("broker", "127.0.0.1"),
@@ -127,8 +126,7 @@ async def set_config(cluster: AsyncCluster, name: str, value: str) -> None:
     )
 
 
-async def test_old_client_sends_tokens_without_requests() -> None:
-    """SaslHandshake 0 (KIP-43)."""
+async def test_sasl_handshake_v0_is_followed_by_raw_tokens() -> None:
     async with AsyncCluster(1, security="sasl_plaintext") as cluster:
         reader, writer = await connect(cluster)
         assert (await ask(reader, writer, handshake(b"PLAIN")))[4:6] == b"\0\0"

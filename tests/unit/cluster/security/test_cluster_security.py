@@ -132,8 +132,7 @@ def test_jaas_file_has_a_section_for_each_listener(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_sasl_that_cannot_be_enforced(config: Any, cause: str) -> None:
-    """The cluster is refused before it starts."""
+def test_unenforceable_sasl_config_is_refused(config: Any, cause: str) -> None:
     with pytest.raises(ConfigError, match=cause):
         AsyncCluster(1, config, security="sasl_plaintext")
 
@@ -149,8 +148,7 @@ def test_sasl_that_cannot_be_enforced(config: Any, cause: str) -> None:
         ({"ssl.cipher.suites": "TLS_RSA_WITH_NOTHING"}, "has no suite"),
     ],
 )
-def test_tls_that_cannot_be_enforced(config: Any, cause: str) -> None:
-    """The start fails, not the first handshake."""
+def test_unenforceable_tls_config_fails_the_start(config: Any, cause: str) -> None:
     with pytest.raises(ConfigError, match=cause), Cluster(1, config, security="ssl"):
         pass
 
@@ -171,7 +169,7 @@ def test_tls_that_cannot_be_enforced(config: Any, cause: str) -> None:
         ({}, {"security": "sasl_ssl", "host": "", "users": {"a": "b"}}, "an unsigned token"),
     ],
 )
-def test_warning_for_what_protects_less_than_it_seems(
+def test_ineffective_security_setting_gives_a_warning(
     config: Any, arguments: Any, line: str
 ) -> None:
     """The cluster is not started, so it opens no port."""
@@ -193,8 +191,7 @@ def test_each_user_has_a_certificate() -> None:
         assert works(cluster.client_settings("java"))
 
 
-def test_each_certificate_in_a_truststore_is_an_anchor(tmp_path: Path) -> None:
-    """As in Java, it need not be that of a root authority."""
+def test_non_root_certificate_in_a_truststore_is_trusted(tmp_path: Path) -> None:
     files = TlsFiles(tmp_path)
     trusted, other = files.issue("a"), files.issue("b")
     config = {"ssl.client.auth": "required", "ssl.truststore.location": trusted}
@@ -219,8 +216,7 @@ def test_brokers_with_sockets_use_the_controller_listener() -> None:
         assert {each.session.principal.name for each in server.connections} == {"app"}
 
 
-def test_cipher_suites() -> None:
-    """Java's names limit the suites and the versions of TLS."""
+def test_ssl_cipher_suites_limits_the_negotiated_cipher() -> None:
     config = {"ssl.cipher.suites": "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"}
     with Cluster(1, config, security="ssl") as cluster:
         assert works(cluster.client_settings("java"))
@@ -232,7 +228,7 @@ def test_cipher_suites() -> None:
             assert tls.cipher() == ("ECDHE-ECDSA-AES128-GCM-SHA256", "TLSv1.2", 128)
 
 
-def test_tokens_follow_the_clock_of_the_cluster() -> None:
+def test_oauth_tokens_expire_by_the_cluster_clock() -> None:
     """A token without an end limits the session to a time that clients can count."""
     with Cluster(1, security="sasl_plaintext") as cluster:
         before = cluster.client_settings("java", mechanism="OAUTHBEARER")

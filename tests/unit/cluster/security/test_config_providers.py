@@ -32,7 +32,7 @@ def filled(text: str, folder: Path) -> str:
     return with_provided(config, {"PW": "${env:PW}", "HOME": "h"}, lambda _: True)["x"]
 
 
-def test_values_of_each_provider(tmp_path: Path) -> None:
+def test_env_file_and_directory_providers_resolve_placeholders(tmp_path: Path) -> None:
     """A value is not searched for placeholders again."""
     text = "${env:PW}|${file:DIR/secrets:pw}|${dir:DIR:pw}|${plain}"
     assert filled(text, tmp_path) == "${env:PW}|from file|whole\n|${plain}"
@@ -52,14 +52,13 @@ def test_values_of_each_provider(tmp_path: Path) -> None:
         ("${other:PW}", "add other to config.providers"),
     ],
 )
-def test_placeholder_without_a_value(tmp_path: Path, text: str, cause: str) -> None:
-    """The error names the placeholder, the config and the cause."""
+def test_unresolvable_placeholder_is_an_error(tmp_path: Path, text: str, cause: str) -> None:
     with pytest.raises(ConfigError, match=rf"^cannot fill in \$.* in x: .*{cause}"):
         filled(text, tmp_path)
 
 
 @pytest.mark.realtime
-def test_brokers_and_clients_use_them(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_brokers_and_clients_resolve_config_providers(monkeypatch: pytest.MonkeyPatch) -> None:
     """Settings of an application that the client does not read may have other placeholders."""
     monkeypatch.setenv("PW", "s3cret")
     jaas = f'{PLAIN_MODULE} required username="shop" password="${{env:PW}}" user_shop="${{env:PW}}";'

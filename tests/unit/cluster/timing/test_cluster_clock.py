@@ -7,8 +7,7 @@ import pytest
 from minikafka.cluster.timing.cluster_clock import duration_ms
 
 
-def test_parts_of_the_time_are_added_up() -> None:
-    """In milliseconds, rounded up."""
+def test_duration_units_are_summed_and_rounded_up_to_milliseconds() -> None:
     assert duration_ms(1.5, 2, 3, 4) == 356_521_500
     assert duration_ms(0.0001, 0, 0, 0) == 1
 
@@ -25,9 +24,8 @@ def test_parts_of_the_time_are_added_up() -> None:
         (0, 0, ValueError, r"for example advance\(minutes=5\)"),
     ],
 )
-def test_time_that_cannot_pass_is_refused(
+def test_invalid_duration_is_refused(
     seconds: float, minutes: float, error: type[Exception], text: str
 ) -> None:
-    """The message names the argument, or shows a right call."""
     with pytest.raises(error, match=text):
         duration_ms(seconds, minutes, 0, 0)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from minikafka.cluster.timing.fast_defaults import fast_defaults
 
 
-def test_given_config_ends_the_defaults_that_it_must_fit() -> None:
-    """A session of the user beside a heartbeat of ours, or the reverse, could never hold."""
+def test_explicit_config_disables_the_related_fast_defaults() -> None:
+    """A user's heartbeat interval could exceed the shortened session timeout."""
     assert fast_defaults({})["broker.session.timeout.ms"] == 600
     kept = fast_defaults({"broker.heartbeat.interval.ms": 5_000})
     assert "broker.session.timeout.ms" not in kept

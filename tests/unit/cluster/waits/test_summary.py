@@ -51,7 +51,7 @@ def test_internal_topic_appears_only_if_it_has_a_problem() -> None:
     assert line in text(topic("__consumer_offsets", 50, leader=None))
 
 
-def test_large_clusters_stay_short() -> None:
+def test_summary_of_a_large_cluster_is_truncated() -> None:
     """Partitions with records come first, and the rest is counted."""
     one = text(topic("orders", 50), records=2).splitlines()
     assert one[-1] == "orders: 43 more partitions with 86 records"
@@ -60,16 +60,14 @@ def test_large_clusters_stay_short() -> None:
     assert many[-1] == "… 66 more lines"
 
 
-def test_groups_are_shown_with_who_reads_what() -> None:
-    """A member is named by its client id."""
+def test_summary_lists_group_members_with_their_assignments() -> None:
     members = tuple(GroupMember(f"m{number}", None, "app", "", ()) for number in range(9))
     lines = text(groups=(Group("billing", "Stable", members),)).splitlines()
     assert lines[2:4] == ["group billing: Stable, 9 members, lag 0", "  app reads nothing"]
     assert lines[-1] == "  3 more members"
 
 
-def test_names_of_users_stay_text() -> None:
-    """They neither add a line nor reach the terminal as an escape sequence."""
+def test_control_characters_in_names_are_escaped() -> None:
     member = GroupMember("m", None, "a\x1b[2J", "", ())
     lines = text(groups=(Group("g\n1 passed", "Stable", (member,)),)).splitlines()
     assert lines[2:] == [
