@@ -118,8 +118,7 @@ def test_no_label_hides_another_or_leaves_the_drawing(
     shot(f"report-crowded-{width}")
 
 
-def test_text_of_users_stays_text(page: Any, show: Show) -> None:
-    """The browser shows markup in names, settings and the file, and builds nothing from it."""
+def test_markup_in_user_text_is_not_rendered(page: Any, show: Show) -> None:
     text = '"></pre></svg><img src=x onerror=alert(1)><script>alert(2)</script>&lt;'
     results = results_of(paused_row(2, lost=1, text=text), text=text)
     show(results)
@@ -129,8 +128,7 @@ def test_text_of_users_stays_text(page: Any, show: Show) -> None:
     assert f"aiokafka{text}" in page.inner_text("table.results")
 
 
-def test_harmful_row_looks_harmful_and_values_show_on_hover(page: Any, show: Show) -> None:
-    """Only the row with a loss has a red bar; each row has a lane for its leader."""
+def test_row_with_a_loss_is_highlighted_and_values_show_on_hover(page: Any, show: Show) -> None:
     show(results_of(paused_row(4.2, lost=7), paused_row(0.3)))
     assert [len(boxes(page, f"#row-{row} .screen .harms .gone")) for row in (1, 2)] == [1, 0]
     assert page.locator(".badge").all_inner_texts() == ["7 lost", "none lost"] * 2

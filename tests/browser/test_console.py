@@ -119,8 +119,7 @@ def test_crash_by_a_click_shows_the_election_and_the_isr(
         leave(page)
 
 
-def test_a_page_load_is_small_and_comes_from_here(page: Any, up: Up) -> None:
-    """All that the page loads to be there: less than 150 KB, from no other host."""
+def test_page_load_is_small_and_uses_no_other_host(page: Any, up: Up) -> None:
     sizes: dict[str, int] = {}
 
     def came(response: Any) -> None:
@@ -179,8 +178,9 @@ def test_links_are_cut_and_healed(page: Any, up: Up, shot: Callable[[str], None]
     assert told(page, "heal", "healed")["late"] <= SOON_MS
 
 
-def test_topic_is_made_and_deleted(page: Any, up: Up, complaints: list[str]) -> None:
-    """A refusal stays in the dialog; whoever deletes is asked."""
+def test_topic_is_created_and_deleted_in_the_console(
+    page: Any, up: Up, complaints: list[str]
+) -> None:
     opened(page, up)
     page.click("#create")
     page.fill("#new-name", "a b")
@@ -253,8 +253,7 @@ def test_records_are_produced_read_and_followed(
     page.wait_for_selector("#read-about:text('offsets 0 to 2')")
 
 
-def test_text_of_others_is_text(page: Any, up: Up) -> None:
-    """Keys, values, headers and names of groups are never markup."""
+def test_markup_in_records_and_group_names_is_not_rendered(page: Any, up: Up) -> None:
     from confluent_kafka import Consumer
 
     header = {"key": EVIL, "value": EVIL}
@@ -279,10 +278,9 @@ def test_text_of_others_is_text(page: Any, up: Up) -> None:
         consumer.close()
 
 
-def test_groups_show_who_reads_and_how_far_behind(
+def test_groups_view_shows_assignments_and_lag(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
-    """Members with their partitions, committed offsets, lag."""
     from confluent_kafka import Consumer, TopicPartition
 
     for _ in range(3):
@@ -305,10 +303,9 @@ def test_groups_show_who_reads_and_how_far_behind(
         consumer.close()
 
 
-def test_transactions_are_shown_while_they_go_on(
+def test_transactions_view_updates_from_ongoing_to_committed(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
-    """Ongoing with what was written to, then complete, by itself."""
     from confluent_kafka import Producer
 
     producer = Producer({"bootstrap.servers": up.bootstrap, "transactional.id": "till-7"})
@@ -404,8 +401,9 @@ def test_fault_is_added_and_its_request_is_shown(
     page.wait_for_selector("#faults >> text=INVALID_RECORD", state="detached")
 
 
-def test_history_follows_the_cluster(page: Any, shot: Callable[[str], None]) -> None:
-    """A broker that was down, the next leader, and the way of the newest record."""
+def test_history_view_shows_a_crash_and_the_new_leader(
+    page: Any, shot: Callable[[str], None]
+) -> None:
     with running("--topic", "orders:1:3") as up, load(up, "orders", 1):
         opened(page, up, "history")
         page.wait_for_selector("#history-story li >> nth=3")

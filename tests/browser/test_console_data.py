@@ -261,10 +261,9 @@ def test_records_are_written_with_each_type_of_schema(
     complaints.clear()
 
 
-def test_text_of_others_is_text_in_each_view(
+def test_markup_and_control_characters_are_escaped_in_each_view(
     page: Any, kafka: Cluster, up: Up, registry: Any, shot: Callable[[str], None]
 ) -> None:
-    """Markup stays text, and control characters become visible."""
     kafka.create_topic("orders")
     subject = EVIL.replace("\x1b", "")  # the registry refuses control characters
     text = json.dumps({**json.loads(ORDER), "doc": EVIL})
@@ -307,10 +306,9 @@ def test_text_of_others_is_text_in_each_view(
     shows("#read-about", "There is no topic <img src=x>")
 
 
-def test_config_is_changed(
+def test_topic_config_is_edited_and_reset_in_the_console(
     page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]
 ) -> None:
-    """The table has the new value and its source."""
     kafka.create_topic("orders")
     opened(page, up, "configs")
     page.click('[aria-label="Edit retention.ms"]')

@@ -32,7 +32,7 @@ def busy_ms(page: Any) -> float:
 
 
 def reloaded_ms(page: Any) -> float:
-    """Open the page anew; return what it was busy with for longest."""
+    """Reload the page, and return the duration of its longest task."""
     page.reload()
     expand(page, "many")
     page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')

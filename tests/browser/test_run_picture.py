@@ -38,8 +38,9 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-def test_picture_shows_the_way_of_a_record(page: Any, file: Path) -> None:
-    """The file opens without a server; each control changes what is shown."""
+def test_run_picture_traces_a_record_and_supports_search_zoom_and_download(
+    page: Any, file: Path
+) -> None:
     page.goto(file.as_uri())
     assert page.inner_text("h1") == "A crash"
     assert page.locator("#drawing text", has_text="broker 3").count() == 1
