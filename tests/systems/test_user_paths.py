@@ -142,7 +142,7 @@ def test_brokers_share_their_certificates() -> None:
         assert len({printed(each, "ssl.truststore.location") for each in brokers}) == 1
 
 
-def test_signal_ends_up_in_order() -> None:
+def test_signal_shuts_up_command_down_cleanly() -> None:
     """With Ctrl-Break on Windows, and SIGTERM elsewhere."""
     with serving("up", "--port", "0", "--http-port", "0") as up:
         printed(up, "http")
