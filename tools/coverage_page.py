@@ -33,107 +33,107 @@ _TEXTS = {
     # what all clients do
     "lists three brokers": "lists the brokers",
     "reads back exactly what it produced": "writes and reads records with every compression",
-    "old record formats survive": "uses the record formats of old releases (message sets)",
-    "connects": "connects with TLS and SASL",
-    "gives up": "reports a wrong certificate or password",
-    "reads on after a crash": "continues to read after a crash of the leader",
+    "old clients produce and consume legacy message sets": "uses the record formats of old releases (message sets)",
+    "connects with each security mechanism": "connects with TLS and SASL",
+    "fails to bootstrap with bad credentials": "reports a wrong certificate or password",
+    "clients continue after a leader crash": "continues to read after a crash of the leader",
     # producers
     "client retries or raises an injected error": "retries after errors that pass, and reports the others",
     "idempotent producer is read back exactly": "writes with idempotence",
-    "a lost answer leaves one copy of an idempotent producers batch": (
+    "lost produce response causes no duplicate with idempotence": (
         "with idempotence, a lost response does not repeat a record"
     ),
-    "a lost answer leaves two copies without idempotence": (
+    "lost produce response causes duplicates without idempotence": (
         "without idempotence, a lost response repeats a record"
     ),
     "commits and aborts": "commits and aborts transactions",
     # consumers
-    "reader of committed records is handed exactly those": (
+    "only read uncommitted returns aborted records": (
         "with `read_committed`, gets committed transactions only"
     ),
-    "group without offsets begins where it is told": "a new group begins at `auto.offset.reset`",
-    "restart goes on at the committed offset": (
+    "group without offsets follows auto offset reset": "a new group begins at `auto.offset.reset`",
+    "restarted consumer resumes at the committed offset": (
         "a restarted consumer continues at the committed offset"
     ),
-    "commit before processing loses and after it repeats": (
+    "committing before processing loses records and committing after repeats them": (
         "if the application is killed, a commit before processing loses records, and one after it "
         "repeats them"
     ),
     "automatic commit repeats what was read since the last one": (
         "if the application is killed, records since the last automatic commit are repeated"
     ),
-    "members share the partitions and each record is read once": (
+    "members share the partitions and read every record": (
         "members of a group share the partitions"
     ),
-    "one goes on with what the other leaves": (
+    "remaining member takes over without repeating committed records": (
         "if a member leaves, another one continues at its offsets"
     ),
-    "paused member that polls stays while its worker is busy": (
+    "paused member that keeps polling stays in the group": (
         "a paused consumer that polls stays in its group"
     ),
-    "group outlives its coordinator": "a group survives a crash of its coordinator",
-    "cooperative members share": "members rebalance cooperatively (KIP-429)",
+    "group keeps its offsets and continues after a coordinator crash": "a group survives a crash of its coordinator",
+    "cooperative sticky members share the partitions": "members rebalance cooperatively (KIP-429)",
     "static member comes back without a rebalance": (
         "a static member returns without a rebalance (KIP-345)"
     ),
     # applications
-    "output is the input once though a broker and an application are killed": (
+    "exactly once survives a broker kill and an application kill": (
         "processes exactly once, although a broker and an application are killed"
     ),
-    "output is the input once though everything is killed again and again": (
+    "exactly once survives repeated broker and application kills": (
         "processes exactly once, although brokers and applications are killed again and again"
     ),
-    "copies each record once and in order": (
+    "transactional copier writes each record once and in order": (
         "processes exactly once, although the transaction coordinator is killed"
     ),
-    "survives what its own script does over http": (
+    "loses no acknowledged record under faults injected over http": (
         "loses no acknowledged record while its script crashes brokers over HTTP"
     ),
     "correct program on node loses nothing": (
         "`minikafka check` finds no loss in a correct program"
     ),
-    "three tests": "keeps working in an application that outlives the fixtures' resets",
-    "twenty tests": "keeps working in an application that outlives the fixtures' resets",
-    "late start and crashes": "keeps working in an application that outlives the fixtures' resets",
+    "three tests sharing an application see only their own records": "keeps working in an application that outlives the fixtures' resets",
+    "twenty tests sharing an application see only their own records": "keeps working in an application that outlives the fixtures' resets",
+    "shared application survives a late start and broker crashes": "keeps working in an application that outlives the fixtures' resets",
     "other clients write and read through a crash": "runs in an experiment with a broker's crash",
     "transactions and keys work with each library": "runs in an experiment with transactions",
     "keys go where the partitioner of the library puts them": (
         "chooses the partitions of keys in an experiment"
     ),
-    "wrong options are named": "`minikafka bench` lists it among the valid clients",
-    "mistake on node is named": "`minikafka check` names the mistake in a wrong program",
-    "two members share a partition and say what becomes of records": (
+    "invalid bench option is named in the error": "`minikafka bench` lists it among the valid clients",
+    "check names the cause of each kafkajs bug": "`minikafka check` names the mistake in a wrong program",
+    "only released records are redelivered up to the delivery limit": (
         "members of a share group accept, release and reject records"
     ),
-    "a lock that ends gives the record to the other": (
+    "expired acquisition lock redelivers the record to another member": (
         "if a lock expires, another member of the share group gets the record"
     ),
-    "nothing acknowledged comes again when the leader dies": (
+    "acknowledged records are not redelivered after a leader crash": (
         "a share group gets no acknowledged record again after a crash of the leader"
     ),
-    "connect copies lines and complains as with kafka": (
+    "connect copies a file and logs the same warnings as with kafka": (
         "copies the lines of a file, with the same warnings as on Apache Kafka"
     ),
     "exactly once source copies each line once though brokers crash": (
         "a source with exactly-once support copies each line once, although brokers crash"
     ),
-    "counts each word once though brokers crash": (
+    "streams counts each word exactly once despite broker crashes": (
         "counts each word exactly once, although brokers crash"
     ),
-    "another instance continues for one that dies": (
+    "standby instance takes over from a killed streams instance": (
         "if an instance is killed, another one continues with its state"
     ),
-    "the tool for streams groups prints the same": (
+    "kafka streams groups prints the same as with apache kafka": (
         "`kafka-streams-groups.sh` prints the same as on Apache Kafka"
     ),
-    "each answer is that of kafkas authorizer": "each decision about ACLs equals that of Kafka's authorizer",
+    "authorizer agrees with kafkas on random acls": "each decision about ACLs equals that of Kafka's authorizer",
     "java logs in with a delegation token": "logs in with a delegation token",
-    "producers over slow links neither stall nor lose": (
+    "transactional producers lose no records over slow broker links": (
         "producers on slow links neither stall nor lose records"
     ),
-    "levels change with the tool": "features",
+    "kafka features prints the same as with apache kafka": "features",
     "tool creates lists and removes acls": "ACLs",
-    "unusual requests get the same": "ACLs",
+    "unusual acl requests get the same responses as from apache kafka": "ACLs",
 }
 """What tests show, by the words of their names; without the name of the client."""
 
