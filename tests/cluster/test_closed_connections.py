@@ -13,6 +13,7 @@ from kafka import KafkaProducer
 from minikafka import Cluster
 from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.waits.summary import failure_report
+from minikafka.core.wire.versions import ApiKey
 
 
 def frame(key: int, version: int, body: bytes = b"") -> bytes:
@@ -40,13 +41,13 @@ def send_until_closed(cluster: Cluster, data: bytes) -> None:
 @pytest.mark.parametrize(
     ("options", "data", "api", "reason"),
     [
-        ({}, frame(19, 1), "CreateTopics", 'serves v2 to v7; use another release of the client, or version="3.9"'),
-        ({"version": "3.6"}, frame(68, 0, b"\0"), "ConsumerGroupHeartbeat", "Kafka 3.6 serves no version"),
-        ({}, frame(3, 4, b"\xff"), "Metadata", "invalid request"),
+        ({}, frame(ApiKey.CREATE_TOPICS, 1), "CreateTopics", 'serves v2 to v7; use another release of the client, or version="3.9"'),
+        ({"version": "3.6"}, frame(ApiKey.CONSUMER_GROUP_HEARTBEAT, 0, b"\0"), "ConsumerGroupHeartbeat", "Kafka 3.6 serves no version"),
+        ({}, frame(ApiKey.METADATA, 4, b"\xff"), "Metadata", "invalid request"),
         ({}, frame(999, 0), "", "api key 999"),
         ({}, b"GET / HTTP/1.1\r\n", "", "HTTP request"),
-        ({"security": "ssl"}, frame(18, 0), "", "expects TLS"),
-        ({"security": "sasl_plaintext"}, frame(3, 4), "Metadata", "during SASL handshake"),
+        ({"security": "ssl"}, frame(ApiKey.API_VERSIONS, 0), "", "expects TLS"),
+        ({"security": "sasl_plaintext"}, frame(ApiKey.METADATA, 4), "Metadata", "during SASL handshake"),
     ],
 )  # fmt: skip
 def test_reason_for_closing_a_connection_is_recorded_and_reported_once(
@@ -65,13 +66,15 @@ def test_reason_for_closing_a_connection_is_recorded_and_reported_once(
 
 
 def test_request_on_an_expired_sasl_session_closes_the_connection() -> None:
-    login = frame(17, 1, b"\0\5PLAIN") + frame(36, 0, b"\0\0\0\x0b\0app\0secret")
+    login = frame(ApiKey.SASL_HANDSHAKE, 1, b"\0\5PLAIN") + frame(
+        ApiKey.SASL_AUTHENTICATE, 0, b"\0\0\0\x0b\0app\0secret"
+    )
     config = {"connections.max.reauth.ms": 600_000}
     with Cluster(1, config, security="sasl_plaintext") as cluster, connected(cluster) as client:
         client.sendall(login)
         cluster.wait_until(lambda: cluster.requests.filter(api="SaslAuthenticate"), 120)
         cluster.clock.advance(hours=1)
-        client.sendall(frame(3, 0, b"\0\0\0\0"))
+        client.sendall(frame(ApiKey.METADATA, 0, b"\0\0\0\0"))
         (found,) = waited(cluster, "Metadata")
         assert repr(found) == (
             "<Metadata v0 from 'shop' to broker 1: closed the connection: "

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from minikafka import Cluster
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.raw_client import CLIENT_ID, RawClient
 
 LIST_GROUPS = 16
@@ -22,7 +23,7 @@ def test_advanced_clock_ends_the_wait_of_a_throttled_client() -> None:
         cluster.set_quotas(client_id=CLIENT_ID, controller_mutation_rate=0.001)
         topic = {"name": "a", "num_partitions": 1, "replication_factor": 1}
         fields = {"topics": [topic], "timeout": 10_000}
-        throttled = client.send(19, 5, **fields).throttle_time
+        throttled = client.send(ApiKey.CREATE_TOPICS, 5, **fields).throttle_time
         assert throttled > timedelta(minutes=10)
         cluster.clock.advance(throttled.total_seconds())
         assert client.send(LIST_GROUPS, 4).throttle_time == timedelta(0)

@@ -12,6 +12,7 @@ from typing import Any, TypeAlias
 import pytest
 
 from minikafka.core.security.sasl.login_modules import PLAIN_MODULE, SCRAM_MODULE
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
 from tests.support.processes import free_ports
 from tests.support.signed_tokens import accepts_password
@@ -162,10 +163,10 @@ def test_brokers_replicate_over_a_secured_listener(
     for login in logins:
         with RawClient("127.0.0.1", port) as raw:
             if login is not None:
-                raw.send(17, 1, mechanism="PLAIN")
-                assert raw.send(36, 2, auth_bytes=login).error_code == 0
+                raw.send(ApiKey.SASL_HANDSHAKE, 1, mechanism="PLAIN")
+                assert raw.send(ApiKey.SASL_AUTHENTICATE, 2, auth_bytes=login).error_code == 0
             with pytest.raises((ConnectionClosedError, ConnectionError)):
-                raw.send(3, 1, topics=[])
+                raw.send(ApiKey.METADATA, 1, topics=[])
     assert "Traceback" not in stop(second)
     assert list((tmp_path / "tmp").iterdir()) != []
     assert "Traceback" not in stop(first)

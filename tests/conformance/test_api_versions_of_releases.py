@@ -8,6 +8,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.core.wire.releases import RELEASES, get_release
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.kafka import KAFKA_VERSION, ApacheKafka, missing_tools
 from tests.conformance.oracle import FAST_START
 from tests.conformance.raw_client import RawClient
@@ -39,7 +40,10 @@ def _listed(bootstrap_servers: str, version: int) -> dict[str, Any]:
     """Return what a broker lists, without the order of the features, which is that of a hash map."""
     with RawClient.to(bootstrap_servers) as client:
         answer = client.send(
-            18, version, client_software_name="conformance", client_software_version="1"
+            ApiKey.API_VERSIONS,
+            version,
+            client_software_name="conformance",
+            client_software_version="1",
         )
     return {
         "apis": [

@@ -14,6 +14,7 @@ from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
 from minikafka.cluster.security.client_settings import ClientAccess, client_settings
 from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.java_tools import Tools
 from tests.conformance.kafka import missing_tools
 from tests.conformance.raw_client import RawClient
@@ -124,7 +125,7 @@ def prepared(address: Callable[[str], str], files: TlsFiles) -> Side:
     """Create the topic and the users of SCRAM."""
     with RawClient.to(address("PLAINTEXT")) as client:
         topic = {"name": TOPIC, "num_partitions": 1, "replication_factor": 1}
-        client.send(19, 7, topics=[topic], timeout=30_000)
+        client.send(ApiKey.CREATE_TOPICS, 7, topics=[topic], timeout=30_000)
         upsertions = [
             {
                 "name": user,
@@ -138,10 +139,10 @@ def prepared(address: Callable[[str], str], files: TlsFiles) -> Side:
         ]
         # A request can have one change of each user.
         for each in upsertions:
-            client.send(51, 0, deletions=[], upsertions=[each])
+            client.send(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, 0, deletions=[], upsertions=[each])
 
         def has_users() -> bool:
-            found = client.send(50, 0, users=None).results
+            found = client.send(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, users=None).results
             return sum(len(each.credential_infos) for each in found) == len(upsertions)
 
         until(has_users, "the broker does not have the users")
@@ -153,11 +154,13 @@ def prepared(address: Callable[[str], str], files: TlsFiles) -> Side:
         }
         allow = {"principal": "User:*", "operation": 2, "permission_type": 3}
         deny = {"principal": "User:audit", "operation": 4, "permission_type": 2}
-        client.send(30, 3, creations=[acl | allow, acl | deny])
+        client.send(ApiKey.CREATE_ACLS, 3, creations=[acl | allow, acl | deny])
 
         def has_acls() -> bool:
             asked = {"resource_type_filter": 2, "pattern_type_filter": 1}
-            found = client.send(29, 3, **asked, operation=1, permission_type=1)
+            found = client.send(
+                ApiKey.DESCRIBE_ACLS, 3, **asked, operation=1, permission_type=1
+            )
             return sum(len(each.acls) for each in found.resources) == 2
 
         until(has_acls, "the broker does not have the ACLs")

@@ -256,10 +256,12 @@ def test_recorded_requests_have_no_secrets() -> None:
     config = {"delegation.token.secret.key": "key"}
     with Cluster(1, config, security="sasl_plaintext", users={"a": "SECRET"}) as cluster:
         with RawClient.to(cluster.bootstrap_servers) as client:
-            client.send(17, 1, mechanism="PLAIN")
-            client.send(36, 2, auth_bytes=b"\0a\0SECRET")
-            proof = client.send(38, 3, renewers=[], max_lifetime=-1).hmac
-            client.send(39, 2, hmac=proof, renew_period=-1)
+            client.send(ApiKey.SASL_HANDSHAKE, 1, mechanism="PLAIN")
+            client.send(ApiKey.SASL_AUTHENTICATE, 2, auth_bytes=b"\0a\0SECRET")
+            proof = client.send(
+                ApiKey.CREATE_DELEGATION_TOKEN, 3, renewers=[], max_lifetime=-1
+            ).hmac
+            client.send(ApiKey.RENEW_DELEGATION_TOKEN, 2, hmac=proof, renew_period=-1)
             values = {f"{OWN}plain.sasl.jaas.config": "SECRET", "my.plugin": "SECRET"}
             values["log.retention.ms"] = "4711"
             configs = [
@@ -267,7 +269,9 @@ def test_recorded_requests_have_no_secrets() -> None:
                 for name, each in values.items()
             ]
             resource = {"resource_type": 4, "resource_name": "1", "configs": configs}
-            client.send(44, 1, resources=[resource], validate_only=True)
+            client.send(
+                ApiKey.INCREMENTAL_ALTER_CONFIGS, 1, resources=[resource], validate_only=True
+            )
         shown = repr([(each.request, each.response) for each in cluster.requests])
     assert "SECRET" not in shown
     assert repr(proof) not in shown
