@@ -47,7 +47,7 @@ class _Gathered(Struct):
         refused: True if a partition has an error.
     """
 
-    found: list[tuple[TargetKey, FetchTarget, FetchPartitionResponse]]
+    results: list[tuple[TargetKey, FetchTarget, FetchPartitionResponse]]
     quiet: list[tuple[TargetKey, FetchTarget]]
     size: int = 0
     urgent: bool = False
@@ -130,7 +130,7 @@ class FetchOperation(ParkedFetch):
                     committed_only=self._request.isolation_level == READ_COMMITTED,
                 ),
             )
-            for _, target, response in gathered.found
+            for _, target, response in gathered.results
             if not (throttles and self._is_throttled(target))
         )
         return size >= self._request.min_bytes
@@ -157,12 +157,14 @@ class FetchOperation(ParkedFetch):
         if self._idle is not None:
             self._targets = self._idle.with_changed(self._targets)
         gathered = _Gathered([], [])
-        replicas, left = self._replicas, self._max_bytes
+        replicas = self._replicas
+        left = self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
         # The response's first batch may exceed the limits, or a large batch would block its
         # reader forever (KIP-74).
         at_least_one = True
-        session, from_replica = self._session, self._from_replica
+        session = self._session
+        from_replica = self._from_replica
         full = self._full or session is None
         throttles = self._throttles()
         looked_at = self._targets if full or session is None else session.dirty
@@ -191,7 +193,7 @@ class FetchOperation(ParkedFetch):
                     left = max(0, left)
                 if not self._weigh(gathered, target, response, last_try=last_try):
                     continue
-            gathered.found.append((key, target, response))
+            gathered.results.append((key, target, response))
         return gathered
 
     def _weigh(
@@ -268,7 +270,7 @@ class FetchOperation(ParkedFetch):
         quota = self._replicas.throttles.leader
         size = sum(
             response.size
-            for _, target, response in gathered.found
+            for _, target, response in gathered.results
             if target.topic is not None and quota.is_throttled(target.topic, target.index)
         )
         if size:
@@ -295,17 +297,17 @@ class FetchOperation(ParkedFetch):
         for key, target in gathered.quiet:
             assert target.partition is not None
             response = watermark_response(target.partition, committed_only)
-            gathered.found.append((key, target, response))
+            gathered.results.append((key, target, response))
         if self._from_replica and self._replicas.throttles.leader.active:
             self._record_throttled(gathered)
         results: list[PartitionResult] = []
         if self._idle is not None:
-            results = self._idle.completed(gathered.found)
+            results = self._idle.completed(gathered.results)
         elif session is None:
-            results += gathered.found
+            results += gathered.results
         else:
             session.parked = None
-            for key, target, response in gathered.found:
+            for key, target, response in gathered.results:
                 if self._settle(session, key, target, response) or self._full:
                     results.append((key, target, response))
         if gathered.refused:
@@ -361,11 +363,11 @@ class FetchOperation(ParkedFetch):
         return target.fetch_offset < end
 
 
-def _response(found: Iterable[PartitionResult], session_id: int) -> FetchResponse:
+def _response(results: Iterable[PartitionResult], session_id: int) -> FetchResponse:
     """Group the partitions by topic, in their order, as Kafka does."""
     response = FetchResponse(session_id=session_id, topics=[])
     last: FetchTopicResponse | None = None
-    for _, target, partition in found:
+    for _, target, partition in results:
         if (
             last is None
             or last.name != target.topic

@@ -181,18 +181,18 @@ class FetchSession(Watcher):
             parked.finish()
 
     def _watch(self, key: TargetKey, target: FetchTarget) -> None:
-        found = None
+        hosted = None
         if target.topic is not None:
-            found = self._replicas.partition((target.topic, target.index))
-        if found is None:
+            hosted = self._replicas.partition((target.topic, target.index))
+        if hosted is None:
             self._unresolved[key] = target
             self._replicas.roles_changed.watchers[self] = None
             return
         self._unresolved.pop(key, None)
-        self.watched[key] = found
-        self._keys[found] = key
-        found.log_end_moved.watchers[self] = None
-        found.high_watermark_moved.watchers[self] = None
+        self.watched[key] = hosted
+        self._keys[hosted] = key
+        hosted.log_end_moved.watchers[self] = None
+        hosted.high_watermark_moved.watchers[self] = None
 
     def _unwatch(self, key: TargetKey, partition: Partition) -> None:
         """Stop watching a deleted partition; a partition of the same name may be created later."""

@@ -193,8 +193,10 @@ def note_follower(
 
     The offset does not count if the follower's log differs from this log.
     """
-    leader, log = partition.leader, partition.log
-    offset, epoch = target.fetch_offset, target.last_fetched_epoch
+    leader = partition.leader
+    log = partition.log
+    offset = target.fetch_offset
+    epoch = target.last_fetched_epoch
     if target.is_copy:
         return False
     if isinstance(leader, MetadataLeader):
@@ -291,7 +293,8 @@ def read_target(
         response.aborted_transactions = [] if is_unknown(error.code) else None
         return response
     log = partition.log
-    offset, epoch = target.fetch_offset, target.last_fetched_epoch
+    offset = target.fetch_offset
+    epoch = target.last_fetched_epoch
     # A log that ends in our latest epoch, and not beyond our end, is a prefix of our log.
     in_latest = epoch == log.epochs.latest_epoch and offset <= log.log_end_offset
     may_part = partition.internal or not (in_latest or epoch < 0)
@@ -309,13 +312,13 @@ def read_target(
         limit = log.log_end_offset if from_replica else _client_end(log, offset, committed_only)
         if offset < limit:
             try:
-                found = _read(log, target, limit, max_bytes, at_least_one)
+                records = _read(log, target, limit, max_bytes, at_least_one)
             except KafkaError as error:
                 return FetchPartitionResponse(target.index, _read_error(log, target, error))
-            response.batches, response.size = found
-            if committed_only and found.batches:
+            response.batches, response.size = records
+            if committed_only and records.batches:
                 # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
-                end = found.batches[-1].next_offset
+                end = records.batches[-1].next_offset
                 aborted = log.producers.transactions.aborted_within(offset, end)
     response.high_watermark = log.high_watermark
     response.last_stable_offset = log.last_stable_offset
@@ -383,7 +386,9 @@ def _report_divergence(
     partition: Partition, target: FetchTarget, response: FetchPartitionResponse
 ) -> bool:
     """Set the diverging epoch in the response; return False if there is no offset to name."""
-    leader, log, offset = partition.leader, partition.log, target.fetch_offset
+    leader = partition.leader
+    log = partition.log
+    offset = target.fetch_offset
     if isinstance(leader, MetadataLeader):
         leader.report_divergence(offset, target.last_fetched_epoch, response)
         return True

@@ -42,7 +42,9 @@ def other_replicas(services: BrokerServices, partition: Partition) -> list[Broke
     """Return the other brokers that host a partition."""
     state = services.metadata.image.partition(partition.topic_partition)
     return [
-        each for each in (() if state is None else state.replicas) if each != services.node_id
+        replica
+        for replica in (() if state is None else state.replicas)
+        if replica != services.node_id
     ]
 
 
@@ -72,7 +74,8 @@ async def fetch_copies(
     last_epoch: LeaderEpoch,
 ) -> dict[Partition, FetchPartitionResponse]:
     """Fetch several partitions from any replica in one request, up to their log ends."""
-    config, broker = services.config, services.metadata.image.brokers.get(broker_id)
+    config = services.config
+    broker = services.metadata.image.brokers.get(broker_id)
     if broker is None or broker.fenced:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE)
     topics: dict[TopicId, FetchTopic] = {}
@@ -108,8 +111,11 @@ class HoleCopy:
     def __init__(
         self, services: BrokerServices, storage: Storage, partition: Partition, hole: Hole
     ) -> None:
-        self._services, self._storage = services, storage
-        self._partition, self._log, self._hole = partition, partition.log, hole
+        self._services = services
+        self._storage = storage
+        self._partition = partition
+        self._log = partition.log
+        self._hole = hole
         self._file = copy_file(self._log.name)
         self.start = self.end = max(hole.start, self._log.log_start_offset)
         self.other_start: Offset | None = None
@@ -140,7 +146,9 @@ class HoleCopy:
 
     def _take(self, batch: Batch) -> bool:
         """Add the next batch of the other replica; return True if the copy needs more."""
-        hole, log, first = self._hole, self._log, batch.base_offset
+        hole = self._hole
+        log = self._log
+        first = batch.base_offset
         epoch = log.epochs.epoch_of(max(first, self.start))
         matches = first < log.log_end_offset and (
             epoch == batch.leader_epoch or (epoch > batch.leader_epoch and self._had(batch))
@@ -167,12 +175,13 @@ class HoleCopy:
 
     def _had(self, batch: Batch) -> bool:
         """Return True if the damaged bytes have this batch's offset, length, epoch and CRC."""
-        place = self._hole.files[0], self._storage.size(self._file)
-        start = b"".join(self._storage.read(*place, ATTRIBUTES_POSITION))
+        location = self._hole.files[0], self._storage.size(self._file)
+        start = b"".join(self._storage.read(*location, ATTRIBUTES_POSITION))
         return start == batch.view[:ATTRIBUTES_POSITION]
 
     def _fill(self) -> None:
-        log, end = self._log, self.end
+        log = self._log
+        end = self.end
         if self._gaps_below:
             log.allow_gaps(min(self._gaps_below, end))
         # The file can have batches after `end`, which no matching epoch has confirmed.

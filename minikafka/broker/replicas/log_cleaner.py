@@ -54,7 +54,9 @@ class LogCleaner:
         """
         cleans = self._metadata.image.broker_config().log_cleaner_enable
         self._retain(
-            each for each in self._replicas if not (cleans and each.log.config.compacted)
+            replica
+            for replica in self._replicas
+            if not (cleans and replica.log.config.compacted)
         )
 
     def _retain(self, partitions: Iterable[Partition]) -> None:
@@ -77,8 +79,8 @@ class LogCleaner:
         """
         mark = self._clock.lead_ms
         self._leads = {
-            each.log: (*self._leads.get(each.log, ()), (each.log.log_end_offset, mark))
-            for each in self._replicas
+            replica.log: (*self._leads.get(replica.log, ()), (replica.log.log_end_offset, mark))
+            for replica in self._replicas
         }
 
     def _lead_ms(self, log: PartitionLog, offset: Offset) -> int:
@@ -100,7 +102,7 @@ class LogCleaner:
         if self._running or not self._metadata.image.broker_config().log_cleaner_enable:
             return
         if delta.partitions_changed or delta.configs_changed:
-            self._running = any(each.log.config.compacted for each in self._replicas)
+            self._running = any(replica.log.config.compacted for replica in self._replicas)
             if self._running:
                 self._work.keep_going("log cleaner", self._run())
 
@@ -116,7 +118,7 @@ class LogCleaner:
         if self._running:
             while (chosen := self._dirtiest()) is not None and await self._compact(*chosen):
                 continue
-            self._retain(each for each in self._replicas if each.log.config.compacted)
+            self._retain(replica for replica in self._replicas if replica.log.config.compacted)
 
     async def compact(self, partition: Partition) -> None:
         """Compact one log now, regardless of min.cleanable.dirty.ratio."""
@@ -139,16 +141,16 @@ class LogCleaner:
             # Damaged or unverified files must not decide which records are removed.
             if log.holes or log.unverified_below:
                 continue
-            found = _backlog(log, now_timestamp_ms)
-            if found.is_due(log.config.min_cleanable_dirty_ratio):
-                due.append((log, found))
-        return max(due, key=lambda each: each[1].ratio, default=None)
+            pending = _backlog(log, now_timestamp_ms)
+            if pending.is_due(log.config.min_cleanable_dirty_ratio):
+                due.append((log, pending))
+        return max(due, key=lambda candidate: candidate[1].ratio, default=None)
 
     def _holds(self, log: PartitionLog) -> bool:
         partition = self._replicas.partition(log.partition)
         return partition is not None and partition.log is log
 
-    async def _compact(self, log: PartitionLog, found: Backlog) -> bool:
+    async def _compact(self, log: PartitionLog, pending: Backlog) -> bool:
         """Compact a log; return False if a truncation or retention interfered."""
         from minikafka.core.log.compaction import Compaction
 
@@ -156,7 +158,7 @@ class LogCleaner:
         expiry_ms = config.producer_id_expiration_ms
         rate = config.value("log.cleaner.io.max.bytes.per.second")
         assert isinstance(rate, float)
-        compaction = Compaction(log, found, self._clock.wall_ms(), expiry_ms)
+        compaction = Compaction(log, pending, self._clock.wall_ms(), expiry_ms)
         looked_at = 0
         try:
             for size in compaction.steps():

@@ -54,7 +54,9 @@ class LogRepair:
         storage: Storage,
         on_change: Callable[[], None],
     ) -> None:
-        self._services, self._replicas, self._storage = services, replicas, storage
+        self._services = services
+        self._replicas = replicas
+        self._storage = storage
         self._on_change = on_change
         self._unverified: dict[Partition, None] = {}
         self._suspects: dict[Segment, None] = {}
@@ -131,7 +133,8 @@ class LogRepair:
 
     async def _heal(self, partition: Partition) -> None:
         """Ask the other replicas again and again, until the log has no hole."""
-        log, clock = partition.log, self._services.clock
+        log = partition.log
+        clock = self._services.clock
         patient_until_ms = clock.steady_ms() + _PATIENCE_MS
         reported: dict[tuple[Hole, bool], None] = {}
         while log.holes and not partition.deleted:
@@ -171,10 +174,12 @@ class LogRepair:
 
     async def _ask_all(self, partition: Partition, hole: Hole) -> list[BrokerId]:
         """Ask each replica for a hole's records; return the brokers that have not responded."""
-        leader, others = self._leader(partition), other_replicas(self._services, partition)
-        silent, starts = [], []
+        leader = self._leader(partition)
+        others = other_replicas(self._services, partition)
+        silent = []
+        starts = []
         # Ask the leader first, because this log has to agree with the leader's.
-        for broker_id in sorted(others, key=lambda each: each != leader):
+        for broker_id in sorted(others, key=lambda replica: replica != leader):
             if partition.deleted or hole not in partition.log.holes:
                 return others
             copy = await self._ask(partition, hole, broker_id)
@@ -213,7 +218,8 @@ class LogRepair:
 
     def _skip(self, partition: Partition, hole: Hole, offset: Offset) -> None:
         """Start a log later if its first records are gone, as Kafka does."""
-        log, offset = partition.log, min(offset, hole.end)
+        log = partition.log
+        offset = min(offset, hole.end)
         if not partition.deleted and hole in log.holes and hole.start <= log.log_start_offset:
             logger.warning(
                 "%s starts at offset %d now, and not at %d: the other replicas lack these "

@@ -54,7 +54,8 @@ def delete_records(
 
 def _low_watermark(replicas: ReplicaManager, partition: Partition) -> Offset:
     """Return the lowest log start offset of the live replicas; dead ones must not delay it."""
-    leader, image = partition.leader, replicas.image
+    leader = partition.leader
+    image = replicas.image
     assert leader is not None and image is not None
     lowest = leader.log.log_start_offset
     for replica, progress in leader.progress.items():

@@ -65,7 +65,8 @@ class FetcherManager:
     def on_role(self, partition: Partition) -> None:
         """Start, move or stop following a partition after a change of its role."""
         name = partition.topic_partition
-        before, now = self._following.get(name), partition.follower
+        before = self._following.get(name)
+        now = partition.follower
         if before is now:
             return
         if before is not None and (now is None or now.leader_id != before.leader_id):
@@ -371,7 +372,9 @@ class ReplicaFetcher:
             self._on_trouble(followed, follower, fetched)
             return False
         log = follower.log
-        start, end, watermark = log.log_start_offset, log.log_end_offset, log.high_watermark
+        start = log.log_start_offset
+        end = log.log_end_offset
+        watermark = log.high_watermark
         try:
             batches = received_batches(fetched)
         except KafkaError as error:
@@ -398,7 +401,8 @@ class ReplicaFetcher:
     ) -> bool:
         """Count the received bytes; return whether the partition must pause (KIP-73)."""
         topic, index = partition.topic_partition
-        quota, now_ms = self._quota, self._now_ms()
+        quota = self._quota
+        now_ms = self._now_ms()
         if not quota.is_throttled(topic, index):
             return False
         size = sum(batch.size for batch in batches)
@@ -428,15 +432,16 @@ class ReplicaFetcher:
 
     def _report_stop(self, follower: PartitionFollower, code: ErrorCode) -> None:
         """Log once that the leader cannot read the records that this follower needs."""
-        name, place = follower.log.partition, (follower.log.log_end_offset, code)
-        if self._stops.get(name) != place:
-            self._stops[name] = place
+        name = follower.log.partition
+        stop = (follower.log.log_end_offset, code)
+        if self._stops.get(name) != stop:
+            self._stops[name] = stop
             logger.warning(
                 "broker %d cannot follow %s from offset %d on: its leader, broker %d, cannot "
                 "read the records (%s). The output of that broker names the file.",
                 self._node_id,
                 name,
-                place[0],
+                stop[0],
                 self.leader_id,
                 code.name,
             )

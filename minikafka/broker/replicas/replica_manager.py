@@ -217,7 +217,8 @@ class ReplicaManager:
         self, partition: Partition, rack: str, fetch_offset: Offset
     ) -> BrokerId | None:
         """Return the follower that a consumer in `rack` should read from; None for this broker."""
-        leader, image = partition.leader, self._image
+        leader = partition.leader
+        image = self._image
         if leader is None or self.selector is None or image is None:
             return None
         racks = {broker.broker_id: broker.rack for broker in image.alive_brokers()}
@@ -345,7 +346,9 @@ class ReplicaManager:
         """Return the current state of every log, for the record of a clean shutdown."""
         # A broker can stop before it has the metadata with which it opens its logs.
         unopened = {} if self._stored_logs is None else self._stored_logs.unopened
-        return unopened | {each.log.name: each.log.extent for each in self._partitions.values()}
+        return unopened | {
+            partition.log.name: partition.log.extent for partition in self._partitions.values()
+        }
 
     @property
     def image(self) -> MetadataImage | None:
@@ -453,18 +456,19 @@ class ReplicaManager:
 
     def _open(
         self,
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         topic_id: TopicId,
         state: PartitionImage,
         image: MetadataImage,
     ) -> Partition:
-        name, stored = str(place), self._stored_logs
+        name = str(topic_partition)
+        stored = self._stored_logs
         claim_directory(self._storage, name, topic_id, self.clock.wall_ms())
         segments = None if stored is None else stored.take(name, topic_id)
         log = PartitionLog(
-            place,
+            topic_partition,
             topic_id,
-            image.topic_config(place.topic),
+            image.topic_config(topic_partition.topic),
             self._storage,
             name=name,
             observer=self._log_observer,
@@ -472,7 +476,9 @@ class ReplicaManager:
             memory=self._log_memory,
             wall_ms=self.clock.wall_ms,
         )
-        partition = self._partitions[place] = Partition(place, topic_id, log)
+        partition = self._partitions[topic_partition] = Partition(
+            topic_partition, topic_id, log
+        )
         is_unchecked = stored is not None and self._compares_logs and len(state.replicas) > 1
         if is_unchecked or self._is_marked(partition):
             partition.is_doubtful = True

@@ -58,7 +58,8 @@ def backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
 
     They contain no open transaction, and all markers that end their transactions are committed.
     """
-    segments, config = log.segments, log.config
+    segments = log.segments
+    config = log.config
     count = 0
     for segment in segments[:-1]:
         young = (
@@ -81,7 +82,7 @@ class Compaction:
     """One pass over one log.
 
     Args:
-        found: the current result of `backlog`.
+        pending: the current result of `backlog`.
         now_timestamp_ms: wall-clock time, for delete horizons.
         producer_expiry_ms: a producer's last batch may be removed after this idle time.
 
@@ -92,14 +93,14 @@ class Compaction:
     def __init__(
         self,
         log: PartitionLog,
-        found: Backlog,
+        pending: Backlog,
         now_timestamp_ms: int,
         producer_expiry_ms: int,
     ) -> None:
         self._log = log
-        self._segments = log.segments[: found.segments]
-        self.end = log.segments[found.segments].base_offset  # only closed segments are read
-        self._dirty_from = found.dirty_from
+        self._segments = log.segments[: pending.segments]
+        self.end = log.segments[pending.segments].base_offset  # only closed segments are read
+        self._dirty_from = pending.dirty_from
         self._now_ms = now_timestamp_ms
         self._active_since_ms = now_timestamp_ms - producer_expiry_ms
         self._newest: dict[bytes, Offset] = {}
@@ -128,13 +129,14 @@ class Compaction:
             left: list[Batch] = []
             for batch in segment.all_batches():
                 yield batch.size
-                found = self._compacted(batch)
-                if found is not None:
-                    left.append(found)
+                compacted = self._compacted(batch)
+                if compacted is not None:
+                    left.append(compacted)
             if sources and _size(kept) + _size(left) > self._log.config.segment_bytes:
                 if not self._log.replace(sources, kept):
                     return
-                sources, kept = [], []
+                sources = []
+                kept = []
             sources.append(segment)
             kept += left
         if sources and self._log.replace(sources, kept):
@@ -170,17 +172,17 @@ class Compaction:
         if batch.is_transactional:
             self._unended[batch.producer_id] = None
         retention_ms = self._log.config.delete_retention_ms
-        found = None
+        compacted = None
         if not self._is_aborted(batch):
-            found = compacted_batch(batch, self._newest, self._now_ms, retention_ms)
-        if found is not None and found.record_count:
-            return found
+            compacted = compacted_batch(batch, self._newest, self._now_ms, retention_ms)
+        if compacted is not None and compacted.record_count:
+            return compacted
         is_last = self._last_of.get(batch.producer_id) == batch.base_offset
         expired = not is_last or batch.max_timestamp_ms < self._active_since_ms
         if expired and batch.next_offset < self._log.log_end_offset:
             return None
         # A follower must be able to reach the log end offset, so the last batch stays.
-        return found or keep_records(batch, (), now_timestamp_ms=self._now_ms)
+        return compacted or keep_records(batch, (), now_timestamp_ms=self._now_ms)
 
     def _compacted_marker(self, batch: Batch) -> Batch | None:
         """Return the compacted control batch; a marker is removed later than its transaction.

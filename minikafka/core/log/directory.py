@@ -76,8 +76,8 @@ def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
 def labelled_partition(storage: Storage, log_name: str) -> str | None:
     """Return the partition in the label; None if that line is damaged, or older than 0.4.0."""
     text = read_checkpoint(storage, f"{log_name}/{_FILE}") or ""
-    found = re.search(r"\npartition: (\S+) [0-9]+", text)
-    return found[1] if found and found[0] == _partition_line(found[1]) else None
+    match = re.search(r"\npartition: (\S+) [0-9]+", text)
+    return match[1] if match and match[0] == _partition_line(match[1]) else None
 
 
 def _partition_line(log_name: str) -> str:

@@ -24,7 +24,7 @@ def framed_batches(
     while position < end:
         left = end - position
         rest = memoryview(b"")
-        found = 0
+        framed_bytes = 0
         for piece in storage.read(name, position, min(part_bytes, left)):
             # MemoryStorage returns whole batches, without a copy; other storages may split them.
             rest = piece if not rest else memoryview(bytes(rest) + piece)
@@ -38,13 +38,13 @@ def framed_batches(
                 batch = Batch(rest[:size])
                 batch.seal()
                 yield batch
-                found += size
+                framed_bytes += size
                 rest = rest[size:]
-        if not found:
+        if not framed_bytes:
             if part_bytes >= left or _size(rest) > left:
                 return
             part_bytes = max(_size(rest), 2 * part_bytes)
-        position += found
+        position += framed_bytes
 
 
 def checked_batches(

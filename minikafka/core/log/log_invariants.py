@@ -24,7 +24,8 @@ def check_log(
     gaps_below: Offset = 0,
 ) -> None:
     """Raise BrokerBug if an invariant of a log does not hold."""
-    start, end = log_start_offset, log_end_offset
+    start = log_start_offset
+    end = log_end_offset
     _demand(
         start <= high_watermark <= end,
         f"log start {start}, high watermark {high_watermark}, log end {end}",
@@ -113,7 +114,8 @@ def check_producers(
     """
     start = max(log_start_offset, gaps_below)
     anew = ProducerStates(batches)
-    said, known = anew.entries, producers.entries
+    said = anew.entries
+    known = producers.entries
     for producer_id, entry in known.items():
         gone = producer_id not in said and entry.last_offset >= start
         _demand(not gone, f"producer {producer_id} is known, and not in the log")
@@ -124,11 +126,16 @@ def check_producers(
             assert have is not None
             wrong = f"producer {producer_id} is known as {have}, batches say {entry}"
             _demand(_behind(have, entry, start) == _behind(entry, entry, start), wrong)
-    aborted, told = producers.transactions.aborted, anew.transactions.aborted
+    aborted = producers.transactions.aborted
+    expected_aborted = anew.transactions.aborted
     _demand(
-        [each[:3] for each in aborted if each.first_offset >= start]
-        == [each[:3] for each in told if each.first_offset >= start],
-        f"aborted are {aborted}, batches say {told}",
+        [transaction[:3] for transaction in aborted if transaction.first_offset >= start]
+        == [
+            transaction[:3]
+            for transaction in expected_aborted
+            if transaction.first_offset >= start
+        ],
+        f"aborted are {aborted}, batches say {expected_aborted}",
     )
 
 

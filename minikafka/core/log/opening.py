@@ -56,7 +56,9 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
     start = max(segments.items[0].base_offset, stored_start)
     point = segments.point
     if point is None:
-        read_from, known_epochs, producers = start, segments.stored_epochs, ProducerStates()
+        read_from = start
+        known_epochs = segments.stored_epochs
+        producers = ProducerStates()
     else:
         read_from, known_epochs, producers = point
         # Compaction may have removed the first batches of epochs after the recovery point.
@@ -90,6 +92,6 @@ def _taken(
     for batch in batches:
         if batch.producer_id >= 0:
             producers.take(batch)
-        elif holes and any(each.start <= batch.base_offset < each.end for each in holes):
+        elif holes and any(hole.start <= batch.base_offset < hole.end for hole in holes):
             producers.transactions.hold()
         yield batch

@@ -533,7 +533,8 @@ class PartitionLog(RepairableLog):
         If its first batch has no timestamp, the clock gives its age (LogSegment.timeWaitedForRoll).
         """
         segment = self._segments.active
-        now_ms, max_ms = self._wall_ms(), self.config.max_segment_ms
+        now_ms = self._wall_ms()
+        max_ms = self.config.max_segment_ms
         is_young = segment.first_timestamp_ms < 0 and now_ms - self._active_since_ms <= max_ms
         if not is_young or segment.size + batch.size > self._segment_bytes:
             self.roll()

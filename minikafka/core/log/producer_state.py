@@ -360,11 +360,14 @@ class ProducerStates:
             entry = self.entries[batch.producer_id] = ProducerEntry()
         if batch.producer_epoch != entry.producer_epoch:
             entry.begin_epoch(batch.producer_epoch)
-        first, offset, last_offset = batch.base_sequence, batch.base_offset, batch.last_offset
+        first = batch.base_sequence
+        offset = batch.base_offset
+        last_offset = batch.last_offset
         last = _NO_SEQUENCE if first < 0 else (first + last_offset - offset) & _SEQUENCE_MAX
         timestamp_ms = batch.max_timestamp_ms
         entry.batches.append((first, last, offset, last_offset, timestamp_ms))
-        entry.last_sequence, entry.last_offset = last, last_offset
+        entry.last_sequence = last
+        entry.last_offset = last_offset
         entry.last_timestamp_ms = timestamp_ms
         if batch.attributes & TRANSACTIONAL_BIT and entry.transaction_start is None:
             entry.transaction_start = offset
@@ -423,7 +426,9 @@ class ProducerStates:
         self.entries = {key: entry for key, entry in old.items() if key not in cut}
         self.entries.update({key: anew.entries[key] for key in anew.entries if key in cut})
         starts = [entry.transaction_start for entry in self.entries.values()]
-        self.transactions.truncate(end_offset, [each for each in starts if each is not None])
+        self.transactions.truncate(
+            end_offset, [first_offset for first_offset in starts if first_offset is not None]
+        )
 
     def clear(self) -> None:
         """Remove everything: the log restarts empty."""

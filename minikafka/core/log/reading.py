@@ -65,7 +65,10 @@ class ReadableLog:
             self.topic_id,
             self.log_start_offset,
             tuple(self.epochs.entries),
-            tuple((each.base_offset, each.next_offset, each.size) for each in self._segments),
+            tuple(
+                (segment.base_offset, segment.next_offset, segment.size)
+                for segment in self._segments
+            ),
         )
 
     @property
@@ -86,7 +89,8 @@ class ReadableLog:
     @property
     def last_stable_offset(self) -> Offset:
         """Exclusive end of read_committed: the high watermark or the first unstable offset."""
-        first, watermark = self.producers.transactions.first_unstable, self.high_watermark
+        first = self.producers.transactions.first_unstable
+        watermark = self.high_watermark
         if first >= watermark:
             return watermark
         if first >= self.log_start_offset:
@@ -126,10 +130,10 @@ class ReadableLog:
     def _read_up_to(
         self, hole: Hole, offset: Offset, max_bytes: int, at_least_one: bool
     ) -> Slice:
-        found = self._segments.read(offset, max_bytes, hole.start, at_least_one)
-        if at_least_one and not found.batches:
+        records = self._segments.read(offset, max_bytes, hole.start, at_least_one)
+        if at_least_one and not records.batches:
             raise _unreadable(hole)  # compaction has removed the batches before the hole
-        return found
+        return records
 
     def end_of_segment(self, offset: Offset) -> Offset:
         """Return the end offset of the segment that a read at `offset` begins in."""
@@ -166,7 +170,8 @@ class ReadableLog:
 
         offsets = self.log_start_offset, self.high_watermark, self.log_end_offset
         check_log(self.segments, self.epochs, *offsets, self.gaps_below)
-        batches, start = self.batches(), self.log_start_offset
+        batches = self.batches()
+        start = self.log_start_offset
         check_producers(self.producers, batches, start, self.gaps_below)
 
     def __repr__(self) -> str:

@@ -191,11 +191,11 @@ def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     if text is None or text.split("\n", 1)[0] == "0":
         return 0, ()
     try:
-        found = _compacted(text, old)
+        checkpoint = _compacted(text, old)
     except DamagedFile:
         return 0, ()  # Kafka's file with a damaged version: the start reads the whole log
     storage.rename(old, name)
-    return found
+    return checkpoint
 
 
 def _compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
@@ -227,7 +227,8 @@ def load_batches(
     if segment.last_header is not None:
         last_epoch = segment.last_header.leader_epoch
     for batch in checked_batches(storage, segment.name, segment.size):
-        end, base_offset = segment.next_offset, batch.base_offset
+        end = segment.next_offset
+        base_offset = batch.base_offset
         # The checksum covers neither the base offset nor the epoch, so check them separately.
         follows = base_offset == end or end < base_offset <= gaps_below
         if not follows or batch.last_offset < base_offset or batch.leader_epoch < last_epoch:

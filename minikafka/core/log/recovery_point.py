@@ -48,7 +48,8 @@ _EPOCHS = "leader-epoch-checkpoint"
 def snapshot_entries(producers: ProducerStates) -> Iterator[SnapshotProducer]:
     """Yield the entries of a snapshot."""
     for producer_id, entry in producers.entries.items():
-        epoch, coordinator = entry.producer_epoch, entry.coordinator_epoch
+        epoch = entry.producer_epoch
+        coordinator = entry.coordinator_epoch
         batches = list(entry.batches)
         last = batches[-1] if batches else (-1, -1, -1, -1, -1)
         has_marker = last[3:] != (entry.last_offset, entry.last_timestamp_ms)
@@ -75,14 +76,14 @@ def restored_producers(
     Args:
         aborted: the aborted transactions of the log, in the order of their markers.
     """
-    found: dict[int, list[SnapshotProducer]] = {}
-    for each in entries:
-        found.setdefault(each.producer_id, []).append(each)
+    by_producer: dict[int, list[SnapshotProducer]] = {}
+    for snapshot_entry in entries:
+        by_producer.setdefault(snapshot_entry.producer_id, []).append(snapshot_entry)
     states = ProducerStates()
-    for producer_id, parts in found.items():
+    for producer_id, parts in by_producer.items():
         states.entries[producer_id] = _restored(parts)
     starts = [entry.transaction_start for entry in states.entries.values()]
-    for start in sorted(each for each in starts if each is not None):
+    for start in sorted(offset for offset in starts if offset is not None):
         states.transactions.begin(start)
     states.transactions.restore(aborted)
     return states
@@ -91,17 +92,19 @@ def restored_producers(
 def _restored(parts: list[SnapshotProducer]) -> ProducerEntry:
     last = parts[-1]
     entry = ProducerEntry()
-    entry.producer_epoch, entry.coordinator_epoch = last.producer_epoch, last.coordinator_epoch
-    entry.last_sequence, entry.last_timestamp_ms = last.last_sequence, last.timestamp_ms
+    entry.producer_epoch = last.producer_epoch
+    entry.coordinator_epoch = last.coordinator_epoch
+    entry.last_sequence = last.last_sequence
+    entry.last_timestamp_ms = last.timestamp_ms
     entry.transaction_start = None if last.transaction_start < 0 else last.transaction_start
     has_marker = len(parts) > 1 and parts[-2].offset_delta == _MARKER
     entry.last_offset = parts[-2].last_offset if has_marker else last.last_offset
-    for each in parts[:-2] if has_marker else parts:
-        if each.last_offset >= 0:
-            sequence = each.last_sequence
-            first = sequence if sequence < 0 else (sequence - each.offset_delta) & _SEQUENCE_MAX
-            offset = each.last_offset - each.offset_delta
-            entry.batches.append((first, sequence, offset, each.last_offset, each.timestamp_ms))
+    for part in parts[:-2] if has_marker else parts:
+        if part.last_offset >= 0:
+            sequence = part.last_sequence
+            first = sequence if sequence < 0 else (sequence - part.offset_delta) & _SEQUENCE_MAX
+            offset = part.last_offset - part.offset_delta
+            entry.batches.append((first, sequence, offset, part.last_offset, part.timestamp_ms))
     return entry
 
 

@@ -98,7 +98,9 @@ class RepairableLog(ReadableLog):
 
     def _lower_guessed_epochs(self, end: Offset, epoch: LeaderEpoch) -> None:
         """Give the holes before an offset at most the epoch that a copy has at that offset."""
-        capped = EpochCache([(min(epoch, each), start) for each, start in self.epochs.entries])
+        capped = EpochCache(
+            [(min(epoch, guessed), start) for guessed, start in self.epochs.entries]
+        )
         for hole in self.holes:
             if hole.end <= end and self.epochs.epoch_of(hole.end - 1) > epoch:
                 self._splice(hole, placeholders(hole.start, hole.end, capped), hole.start)
@@ -134,7 +136,8 @@ class RepairableLog(ReadableLog):
         for offset in (hole.start, hole.end):
             segment.check_truncation(offset)
         part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
-        base, end = min(first, segment.base_offset), segment.next_offset
+        base = min(first, segment.base_offset)
+        end = segment.next_offset
         splice(self.storage, segment.name, [part], segment_name(self.name, base))
         self._reload(segment, base, end)
 
@@ -153,7 +156,9 @@ class RepairableLog(ReadableLog):
             try:
                 return action()
             except DamagedRecords as damage:
-                [segment] = [each for each in self._segments if each.name == damage.name]
+                [segment] = [
+                    candidate for candidate in self._segments if candidate.name == damage.name
+                ]
                 self.mend(segment)
         return action()
 
@@ -163,7 +168,9 @@ class RepairableLog(ReadableLog):
         for hole in self.holes:
             if hole.start < offset < hole.end:
                 parts = (hole.start, offset), (offset, hole.end)
-                batches = [each for part in parts for each in placeholders(*part, self.epochs)]
+                batches = [
+                    batch for part in parts for batch in placeholders(*part, self.epochs)
+                ]
                 self._splice(hole, batches, hole.start)
 
     def _close_filled_holes(self) -> None:

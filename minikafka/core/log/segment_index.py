@@ -76,7 +76,8 @@ class SegmentIndex:
             timestamp_ms: the largest timestamp of its records.
         """
         if timestamp_ms > self.latest_ms:
-            self.latest_ms, self._latest_offset = timestamp_ms, last_offset
+            self.latest_ms = timestamp_ms
+            self._latest_offset = last_offset
         if self._since_entry > self._interval_bytes:
             relative = last_offset - self._base_offset
             if max(relative, position) <= _RELATIVE_MAX:
@@ -96,9 +97,11 @@ class SegmentIndex:
 
     def before(self, offset: Offset) -> IndexEntry | None:
         """Return the last entry up to `offset`; None for the start of the file."""
-        places = range(len(self.offsets) // OFFSET_ENTRY.size)
+        entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
         relative = offset - self._base_offset
-        index = bisect_right(places, relative, key=lambda place: self._place(place)[0]) - 1
+        index = (
+            bisect_right(entry_numbers, relative, key=lambda number: self._place(number)[0]) - 1
+        )
         return self._entry(index) if index >= 0 else None
 
     def offset_before(self, timestamp_ms: int) -> Offset | None:
@@ -107,20 +110,24 @@ class SegmentIndex:
         No earlier batch has a record at or after `timestamp_ms`. None means the start of the
         file.
         """
-        places = range(len(self.times) // TIME_ENTRY.size)
-        index = bisect_right(places, timestamp_ms, key=lambda place: self._time(place)[0]) - 1
+        entry_numbers = range(len(self.times) // TIME_ENTRY.size)
+        index = (
+            bisect_right(entry_numbers, timestamp_ms, key=lambda number: self._time(number)[0])
+            - 1
+        )
         return self._base_offset + self._time(index)[1] if index >= 0 else None
 
     def cut(self, position: int) -> IndexEntry | None:
         """Remove the entries of batches from `position` on; return the last one that is left."""
-        places = range(len(self.offsets) // OFFSET_ENTRY.size)
-        count = bisect_left(places, position, key=lambda place: self._place(place)[1])
+        entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
+        count = bisect_left(entry_numbers, position, key=lambda number: self._place(number)[1])
         del self.offsets[count * OFFSET_ENTRY.size :]
         last = self._place(-1)[0] if count else -1
-        places = range(len(self.times) // TIME_ENTRY.size)
-        times = bisect_right(places, last, key=lambda place: self._time(place)[1])
+        entry_numbers = range(len(self.times) // TIME_ENTRY.size)
+        times = bisect_right(entry_numbers, last, key=lambda number: self._time(number)[1])
         del self.times[times * TIME_ENTRY.size :]
-        self.latest_ms, self._latest_offset = NO_TIMESTAMP, -1
+        self.latest_ms = NO_TIMESTAMP
+        self._latest_offset = -1
         if times:
             self.latest_ms, relative = self._time(-1)
             self._latest_offset = self._base_offset + relative
@@ -130,14 +137,14 @@ class SegmentIndex:
     def _place(self, index: int) -> tuple[int, int]:
         """Return relative offset and position of an entry."""
         at = index * OFFSET_ENTRY.size % len(self.offsets)
-        found: tuple[int, int] = OFFSET_ENTRY.unpack_from(self.offsets, at)
-        return found
+        entry: tuple[int, int] = OFFSET_ENTRY.unpack_from(self.offsets, at)
+        return entry
 
     def _time(self, index: int) -> tuple[int, int]:
         """Return timestamp and relative offset of an entry."""
         at = index * TIME_ENTRY.size % len(self.times)
-        found: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
-        return found
+        entry: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
+        return entry
 
     def _entry(self, index: int) -> IndexEntry:
         relative, position = self._place(index)
@@ -155,7 +162,8 @@ class IndexCheck:
         self._base_offset = base_offset
         self._places = OFFSET_ENTRY.iter_unpack(bytes(index.offsets))
         self._times = TIME_ENTRY.iter_unpack(bytes(index.times))
-        self._place, self._time = next(self._places, None), next(self._times, None)
+        self._place = next(self._places, None)
+        self._time = next(self._times, None)
         self._position = 0
         self.latest_ms = NO_TIMESTAMP
 

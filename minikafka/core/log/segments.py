@@ -244,7 +244,8 @@ class Segments:
         # A follower stores the offset first, and copies the epochs below it afterwards.
         if gaps_below == self.gaps_below and entries == list(self.stored_epochs):
             return
-        self.gaps_below, self.stored_epochs = gaps_below, entries
+        self.gaps_below = gaps_below
+        self.stored_epochs = entries
         write_compacted(self._storage, self._log_name, gaps_below, self.stored_epochs)
 
     def replace(self, first: int, count: int, batches: Iterable[Batch]) -> None:
@@ -254,7 +255,7 @@ class Segments:
         """
         old = self.items[first : first + count]
         segment = self._new_segment(old[0].base_offset)
-        segment.written_ms = max(each.latest_ms for each in old)
+        segment.written_ms = max(source.latest_ms for source in old)
         replacement = segment.name + REPLACEMENT_SUFFIX
         self._storage.delete(replacement)  # left by an interrupted run
         self._storage.append(replacement, b"")
@@ -268,8 +269,8 @@ class Segments:
         self.items[first : first + count] = [segment]
         self._base_offsets[first : first + count] = [segment.base_offset]
         old[0].close()
-        for each in old[1:]:
-            self._delete(each)
+        for source in old[1:]:
+            self._delete(source)
 
     def restart_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""

@@ -58,8 +58,8 @@ def set_aside(
 
 def set_aside_ms(name: str) -> int | None:
     """Return the time at which a file was set aside; None for any other file."""
-    found = re.fullmatch(rf"{DIRECTORY}/[^/]+/([0-9]{{13}})-[0-9]{{6}}\.log", name)
-    return None if found is None else int(found[1])
+    match = re.fullmatch(rf"{DIRECTORY}/[^/]+/([0-9]{{13}})-[0-9]{{6}}\.log", name)
+    return None if match is None else int(match[1])
 
 
 def expire_set_aside(storage: Storage, now_ms: int) -> None:

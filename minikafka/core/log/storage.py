@@ -79,8 +79,10 @@ class _File:
     def copy(self) -> _File:
         """Return a file with the same content, which shares the appended buffers."""
         other = _File()
-        other.pieces, other.starts = self.pieces.copy(), self.starts[:]
-        other.size, other.durable_size = self.size, self.durable_size
+        other.pieces = self.pieces.copy()
+        other.starts = self.starts[:]
+        other.size = self.size
+        other.durable_size = self.durable_size
         return other
 
     def cut(self, size: int) -> None:

@@ -36,7 +36,8 @@ def read_aborted(
     Raises:
         UnreadableFile: a file is not the one that the broker has written, or is missing.
     """
-    checksums, first = _checksums(storage, log_name), min(base_offsets, default=end)
+    checksums = _checksums(storage, log_name)
+    first = min(base_offsets, default=end)
     if checksums is None:
         raise UnreadableFile(f"{log_name}/{_CHECKSUMS}", "is missing or incomplete")
     aborted: list[AbortedTransaction] = []
@@ -47,7 +48,7 @@ def read_aborted(
             if _checksum(data) != checksums.get(base_offset):
                 raise UnreadableFile(name, f"does not match its checksum in {_CHECKSUMS}")
             aborted += decode_aborted_transactions(data, name)
-    return [each for each in aborted if each.last_offset < end]
+    return [transaction for transaction in aborted if transaction.last_offset < end]
 
 
 def write_aborted(

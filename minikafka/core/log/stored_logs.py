@@ -125,12 +125,12 @@ class StoredLogs:
 
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
-        found = self._segments.pop(name, None)
+        stored = self._segments.pop(name, None)
         self.unopened.pop(name, None)
         watermark = self.watermarks.get(name)
-        if found is not None and watermark is not None and watermark.topic_id == topic_id:
-            found.stored_watermark = watermark
-        return found if is_same_topic(self._topic_ids.get(name), topic_id) else None
+        if stored is not None and watermark is not None and watermark.topic_id == topic_id:
+            stored.stored_watermark = watermark
+        return stored if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
     def _check_metadata(
         self, storage: Storage, known: LogExtent | None, names: Collection[str]

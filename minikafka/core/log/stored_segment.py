@@ -71,7 +71,8 @@ class StoredSegment(Segment):
         self._memory = memory
         self._index = SegmentIndex(base_offset, memory.index_interval_bytes)
         self._saved = (0, 0)
-        self._epochs, self._epochs_below = EpochCache(), 0
+        self._epochs = EpochCache()
+        self._epochs_below = 0
         self._first_timestamp_ms: int | None = None  # not read yet
         self._last_header: Batch | None = None  # of the batches that are only in the file
         self.has_gaps = False
@@ -102,7 +103,8 @@ class StoredSegment(Segment):
 
     def append(self, batch: Batch) -> None:
         """Add a batch that is in the file; its offsets follow those of all others."""
-        position, size = self.size, batch.size
+        position = self.size
+        size = batch.size
         if not position:
             self._first_timestamp_ms = batch.max_timestamp_ms
         if batch.base_offset != self.next_offset:
@@ -116,7 +118,8 @@ class StoredSegment(Segment):
         """Drop the `count` oldest batches from memory; they stay in the file."""
         last = self.batches[count - 1]
         self._memory.forget(count, self._ends[count - 1] - self._start)
-        self._start, self._start_offset = self._ends[count - 1], last.next_offset
+        self._start = self._ends[count - 1]
+        self._start_offset = last.next_offset
         self._start_timestamp_ms = self._max_timestamps[count - 1]
         self._last_header = _header(last.view)
         for entries in (self.batches, self._base_offsets, self._ends, self._max_timestamps):
@@ -125,7 +128,8 @@ class StoredSegment(Segment):
     def close(self) -> None:
         """Release the memory of a segment that has left the log; it has no batches then."""
         self._drop_all()
-        self._start, self._start_offset = 0, self.base_offset
+        self._start = 0
+        self._start_offset = self.base_offset
         self.truncate(0)
 
     def loaded(self) -> Segment:
@@ -143,9 +147,9 @@ class StoredSegment(Segment):
         Raises:
             DamagedRecords: from the iterator.
         """
-        while found := self.read(offset, _PART_BYTES, self.next_offset, True).batches:
-            yield from found
-            offset = found[-1].next_offset
+        while batches := self.read(offset, _PART_BYTES, self.next_offset, True).batches:
+            yield from batches
+            offset = batches[-1].next_offset
 
     def header_of(self, offset: Offset) -> Batch | None:
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
@@ -203,8 +207,8 @@ class StoredSegment(Segment):
 
     def check_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
-        for each in (offset - 1, offset):
-            self._place_of(each, self.size)
+        for boundary in (offset - 1, offset):
+            self._place_of(boundary, self.size)
 
     def truncate_to(self, offset: Offset) -> None:
         """Remove the batches that reach `offset` or follow it. Call `check_truncation` first."""
@@ -271,7 +275,8 @@ class StoredSegment(Segment):
             self._index = SegmentIndex(self.base_offset, interval_bytes)
             self._saved = (0, 0)
             self._keep(0)
-        self._epochs, self._epochs_below = epochs, self.next_offset
+        self._epochs = epochs
+        self._epochs_below = self.next_offset
 
     def index_check(self) -> IndexCheck:
         """Return a check of the present indexes against the present batches."""
@@ -317,7 +322,7 @@ class StoredSegment(Segment):
             raise DamagedRecords(self.name, position)
 
     def _place_of(self, offset: Offset, end: int | None = None) -> _Place:
-        """Return the place of the first batch that ends at or after `offset`.
+        """Return the location of the first batch that ends at or after `offset`.
 
         Args:
             end: the position up to which to search; by default, that of the batches in memory.

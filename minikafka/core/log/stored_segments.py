@@ -116,7 +116,8 @@ class StoredSegments(Segments):
 
     def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
         """Write a recovery point at the log end offset; the caller has flushed the log."""
-        offset, last = self.active.next_offset, self._unread[0]
+        offset = self.active.next_offset
+        last = self._unread[0]
         for index in range(self.index_of(last), len(self.items)):
             self.save_indexes(index, producers)
         write_point(self._storage, self._log_name, offset, epochs.entries, producers)
@@ -129,7 +130,10 @@ class StoredSegments(Segments):
         """Write the indexes of one segment durably."""
         segment = self.items[index]
         segment.save_indexes(is_closed=segment is not self.active)
-        start, end = segment.base_offset, segment.next_offset
+        start = segment.base_offset
+        end = segment.next_offset
         aborted = producers.transactions.aborted
-        mine = [each for each in aborted if start <= each.last_offset < end]
+        mine = [
+            transaction for transaction in aborted if start <= transaction.last_offset < end
+        ]
         write_aborted(self._storage, self._log_name, self._base_offsets, start, mine)

@@ -28,10 +28,10 @@ def offset_for_timestamp(
     log: PartitionLog, timestamp_ms: int, end_offset: Offset
 ) -> TimestampOffset | None:
     """Return the first record at or after `timestamp_ms`; None if not below `end_offset`."""
-    found = _find_timestamp(log.segments, timestamp_ms, log.log_start_offset)
-    if found is None or (log.holes and found.offset > log.holes[0].start):
+    record = _find_timestamp(log.segments, timestamp_ms, log.log_start_offset)
+    if record is None or (log.holes and record.offset > log.holes[0].start):
         _check_complete(log)
-    return None if found is None or found.offset >= end_offset else found
+    return None if record is None or record.offset >= end_offset else record
 
 
 def max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | None:
@@ -41,8 +41,8 @@ def max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | No
     does.
     """
     _check_complete(log)
-    found = _find_max_timestamp(log.segments)
-    return None if found is None or found.offset >= end_offset else found
+    record = _find_max_timestamp(log.segments)
+    return None if record is None or record.offset >= end_offset else record
 
 
 def _check_complete(log: PartitionLog) -> None:

@@ -43,15 +43,18 @@ class TransactionIndex:
     def copy(self) -> TransactionIndex:
         """Return an independent copy of the index."""
         other = TransactionIndex()
-        other._open, other._last_offsets = self._open.copy(), self._last_offsets.copy()
-        other.aborted, other.unreplicated = self.aborted.copy(), self.unreplicated.copy()
-        other.first_unstable, other._held = self.first_unstable, self._held
+        other._open = self._open.copy()
+        other._last_offsets = self._last_offsets.copy()
+        other.aborted = self.aborted.copy()
+        other.unreplicated = self.unreplicated.copy()
+        other.first_unstable = self.first_unstable
+        other._held = self._held
         return other
 
     def restore(self, aborted: Iterable[AbortedTransaction]) -> None:
         """Set the aborted transactions, in the order of their markers."""
         self.aborted = list(aborted)
-        self._last_offsets = [each.last_offset for each in self.aborted]
+        self._last_offsets = [transaction.last_offset for transaction in self.aborted]
 
     def hold(self) -> None:
         """Keep the open transactions unstable, because their markers may be in a hole."""
@@ -123,20 +126,20 @@ class TransactionIndex:
             offset: first offset that the consumer receives.
             end_offset: exclusive.
         """
-        found: list[tuple[ProducerId, Offset]] = []
-        for each in self.aborted[bisect_left(self._last_offsets, offset) :]:
-            if each.first_offset < end_offset:
-                found.append((each.producer_id, each.first_offset))
-            if each.last_stable_offset >= end_offset:
+        overlapping: list[tuple[ProducerId, Offset]] = []
+        for transaction in self.aborted[bisect_left(self._last_offsets, offset) :]:
+            if transaction.first_offset < end_offset:
+                overlapping.append((transaction.producer_id, transaction.first_offset))
+            if transaction.last_stable_offset >= end_offset:
                 break  # transactions aborted later start after the range
-        return found
+        return overlapping
 
     def is_aborted(self, producer_id: ProducerId, offset: Offset) -> bool:
         """Return True if a producer's transactional record at `offset` was aborted."""
-        for each in self.aborted[bisect_left(self._last_offsets, offset) :]:
-            if each.producer_id == producer_id:
+        for transaction in self.aborted[bisect_left(self._last_offsets, offset) :]:
+            if transaction.producer_id == producer_id:
                 # Its next abort is of this transaction or of a later one.
-                return each.first_offset <= offset
+                return transaction.first_offset <= offset
         return False
 
     def _keep_unreplicated(self, from_marker: Offset, to_marker: Offset) -> None:

@@ -173,7 +173,7 @@ class EpochKeeper:
         if self.leadership is not None:
             deadlines.append(self.leadership.quorum_deadline_ms())
             deadlines.append(self.leadership.reminder_deadline_ms())
-        return min((each for each in deadlines if each is not None), default=None)
+        return min((deadline for deadline in deadlines if deadline is not None), default=None)
 
     def take_effects(self) -> list[Effect]:
         """Return the effects since the last call, and clear them."""

@@ -47,8 +47,10 @@ class FetcherState(Struct):
         elif NO_OFFSET < self._leader_end <= offset:
             self.caught_up_timestamp_ms = self._asked_timestamp_ms
         self.log_end_offset = offset
-        self.fetch_ms, self.fetch_timestamp_ms = now_ms, timestamp_ms
-        self._leader_end, self._asked_timestamp_ms = leader_end, timestamp_ms
+        self.fetch_ms = now_ms
+        self.fetch_timestamp_ms = timestamp_ms
+        self._leader_end = leader_end
+        self._asked_timestamp_ms = timestamp_ms
 
 
 class Leadership:
@@ -111,7 +113,8 @@ class Leadership:
     def note_heard(self, replica: ReplicaKey, now_ms: int, timestamp_ms: int) -> None:
         """Record that a replica is alive while it fetches a snapshot."""
         state = self._state(replica)
-        state.fetch_ms, state.fetch_timestamp_ms = now_ms, timestamp_ms
+        state.fetch_ms = now_ms
+        state.fetch_timestamp_ms = timestamp_ms
 
     def has_caught_up(self, replica: ReplicaKey) -> bool:
         """Return True if an observer has had the whole log at any time in this epoch."""

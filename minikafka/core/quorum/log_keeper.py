@@ -28,7 +28,8 @@ class LogKeeper(EpochKeeper):
 
     def _recover(self) -> None:
         """Make log, snapshots and voters consistent after a crash."""
-        log, snapshots = self.log, self.snapshots
+        log = self.log
+        snapshots = self.snapshots
         latest = snapshots.latest
         if latest is not None:
             if is_behind(log, snapshots, latest):
@@ -101,7 +102,8 @@ class LogKeeper(EpochKeeper):
                 (metadata.max.retention.ms).
             now_timestamp_ms: wall clock.
         """
-        log, snapshots = self.log, self.snapshots
+        log = self.log
+        snapshots = self.snapshots
         while len(snapshots.ids) > 1:
             first, second = snapshots.ids[:2]
             size = log.size_bytes + sum(map(snapshots.size, snapshots.ids))

@@ -83,7 +83,8 @@ class QuorumMachine(LeaderDuties):
 
     def tick(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
         """Run the due actions: reminders, a resignation, repeated requests, an election."""
-        ballot, leadership = self._ballot, self.leadership
+        ballot = self._ballot
+        leadership = self.leadership
         if ballot is not None:
             self._effects += [SendVote(voter, ballot.request) for voter in ballot.due(now_ms)]
         if leadership is not None:
@@ -215,7 +216,8 @@ class QuorumMachine(LeaderDuties):
         if epoch != self.epoch or self.role is not Role.FOLLOWER:
             return self.take_effects()
         log = self.log
-        self._heard_leader, self._remembers_leader = True, False
+        self._heard_leader = True
+        self._remembers_leader = False
         self._deadline_ms = now_ms + self._timing.fetch_timeout_ms
         if diverging is not None:
             # Ignore the high watermark: the remaining records may diverge too.
@@ -248,7 +250,8 @@ class QuorumMachine(LeaderDuties):
         return self.survey is None or self.survey.is_best(candidate, self.voters)
 
     def _on_deadline(self, now_ms: int, now_timestamp_ms: int) -> None:
-        role, self._deadline_ms = self.role, None
+        role = self.role
+        self._deadline_ms = None
         if role is Role.FOLLOWER:
             self._effects.append(LeaderLost(self.epoch))
         if role is Role.FOLLOWER and not self.is_voter:

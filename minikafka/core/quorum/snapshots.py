@@ -69,9 +69,9 @@ class SnapshotStore:
         self._ids: list[SnapshotId] = []
         for name in storage.list(f"{directory}/"):
             file_name = name.removeprefix(f"{directory}/")
-            found = _NAME.fullmatch(file_name)
-            if found is not None:
-                self._ids.append(SnapshotId(int(found[1]), int(found[2])))
+            match = _NAME.fullmatch(file_name)
+            if match is not None:
+                self._ids.append(SnapshotId(int(match[1]), int(match[2])))
             elif _NAME.fullmatch(file_name.removesuffix(_PARTIAL_SUFFIX)) is not None:
                 storage.delete(name)  # incomplete
         self._ids.sort()
@@ -216,7 +216,8 @@ def divergence(
         (epoch, end offset) up to which the logs may agree, or a snapshot to install if they
             diverge before the start of the leader's log.
     """
-    end, start = log.log_end_offset, log.log_start_offset
+    end = log.log_end_offset
+    start = log.log_start_offset
     first = snapshots.earliest
     if first is not None and snapshots.latest is not None:
         # Below the log start, only the oldest snapshot's epoch is left to compare with.

@@ -105,7 +105,8 @@ class VoterSet:
         >>> VoterSet([Voter(1), Voter(2)]).differs_by(VoterSet([Voter(2), Voter(3)]))
         2
         """
-        mine, theirs = self._keys(), other._keys()
+        mine = self._keys()
+        theirs = other._keys()
         return sum(key not in theirs for key in mine) + sum(key not in mine for key in theirs)
 
     def _keys(self) -> list[tuple[BrokerId, uuid.UUID]]:

@@ -24,14 +24,14 @@ def throttled_partitions(entries: Iterable[str], node_id: BrokerId) -> tuple[int
     >>> throttled_partitions(["0:1", "", "0:2", "3:1"], 1)
     (0, 3)
     """
-    found = []
+    partitions = []
     for entry in filter(None, entries):
         if entry == "*":
             return ALL
         partition, _, broker = entry.partition(":")
         if int(broker) == node_id:
-            found.append(int(partition))
-    return tuple(found)
+            partitions.append(int(partition))
+    return tuple(partitions)
 
 
 class ReplicationQuota:

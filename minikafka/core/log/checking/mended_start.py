@@ -46,7 +46,8 @@ class MendedStart:
     def __init__(
         self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
     ) -> None:
-        self._storage, self._name = storage, name
+        self._storage = storage
+        self._name = name
         self._bases = list(offsets_of(storage.list(f"{name}/"), ".log"))
         self._known = known if known is not None and self._are_files_of(known) else None
         # The offset that each file had reached, by base offset.
@@ -78,7 +79,9 @@ class MendedStart:
 
     def _create_missing_files(self) -> None:
         """Create an empty file for each segment that the log is known to have had."""
-        storage, name, known = self._storage, self._name, self._known
+        storage = self._storage
+        name = self._name
+        known = self._known
         start = read_log_start(storage, name)
         if known is None and self._bases:
             is_of_old_release = claimed_by(storage, name) and not labelled_partition(
@@ -120,10 +123,11 @@ class MendedStart:
         return False
 
     def _suspects(self) -> Iterator[Segment]:
-        segments, known = self.segments, self._known
+        segments = self.segments
+        known = self._known
         if segments.lost and not segments.lost[0].position:
             # A file cannot follow the one before it if that ends with a wrong epoch or offset.
-            yield from [each for each in segments if each.size][-1:]
+            yield from [candidate for candidate in segments if candidate.size][-1:]
         for segment in segments:
             if self._ends.get(segment.base_offset, segment.next_offset) != segment.next_offset:
                 yield segment
@@ -145,13 +149,14 @@ class MendedStart:
         return next(damage_in(self._storage, segment.name, end, expected), None) is None
 
     def _expected(self, base: Offset) -> KnownFile:
-        gaps_below, known = self.segments.gaps_below, self._known
+        gaps_below = self.segments.gaps_below
+        known = self._known
         if known is not None:
             end = self._ends[base]
             return KnownFile(
                 gaps_below, end, end, EpochCache(known.epochs), known.log_end_offset
             )
-        limit = next((each for each in self._bases if each > base), None)
+        limit = next((offset for offset in self._bases if offset > base), None)
         if limit is None:
             end = self._durable_end
         else:
@@ -175,7 +180,7 @@ class MendedStart:
         start = read_log_start(self._storage, self._name) or self._bases[0]
         wrong = _in_other_epochs(self.segments, epochs, start, point.offset)
         if self._known is not None:
-            known = [each for each in self._known.epochs if each[1] < point.offset]
+            known = [entry for entry in self._known.epochs if entry[1] < point.offset]
             if _from(epochs, self._known.log_start_offset) == known:
                 return False
         if next(wrong, None) is None:
@@ -190,15 +195,15 @@ class MendedStart:
     def _report(self, part: LostPart) -> None:
         """Name a part that leaves the log, and keep it unless it is the start of a batch."""
         header = header_at(self._storage, part.file, part.position)
-        place = f"at byte {part.position}: removed {part.size} bytes"
+        detail = f"at byte {part.position}: removed {part.size} bytes"
         if header is None or (
             header.base_offset == part.next_offset and header.size > part.size
         ):
-            problem = f"is incomplete {place}"
+            problem = f"is incomplete {detail}"
         else:
             end = part.position + part.size
             kept = keep_cut(self._storage, part.file, part.position, end, part.next_offset)
-            problem = f"is damaged {place}, which {kept} keeps"
+            problem = f"is damaged {detail}, which {kept} keeps"
         logger.warning(
             "%s %s. This broker copies the records from offset %d on if the leader has them.",
             part.file,

@@ -30,7 +30,8 @@ def verification(log: PartitionLog) -> Iterator[int]:
 
 
 def _is_sound(segment: StoredSegment) -> Generator[int, None, bool]:
-    end, latest_ms = segment.next_offset, segment.max_timestamp_ms
+    end = segment.next_offset
+    latest_ms = segment.max_timestamp_ms
     check = segment.index_check()
     try:
         for batch in segment.all_batches():

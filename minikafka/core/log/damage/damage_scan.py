@@ -69,29 +69,31 @@ class Damage(NamedTuple):
 
 
 def damage_in(
-    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+    storage: Storage, name: str, location: FilePlace, expected: KnownFile
 ) -> Iterator[Damage]:
-    """Yield the damaged and the missing parts of a file, from a place on."""
+    """Yield the damaged and the missing parts of a file, from a location on."""
     size = storage.size(name)
     while True:
-        place = _end_of_valid(storage, name, place, expected)
-        after = _next_valid(storage, name, place, expected)
+        location = _end_of_valid(storage, name, location, expected)
+        after = _next_valid(storage, name, location, expected)
         if after is None:
             break
-        yield Damage(place, after)
-        place = after
-    if place.offset < expected.end:
-        yield Damage(place, FilePlace(size, expected.end, NO_LEADER_EPOCH))
-    elif place.position < size and expected.limit is not None:
-        yield Damage(place, FilePlace(size, expected.limit, NO_LEADER_EPOCH))
-    elif (last := _complete_last_batch(storage, name, place)) is not None:
-        end = place.offset + last.record_count
-        yield Damage(place, FilePlace(size, end, last.leader_epoch))
+        yield Damage(location, after)
+        location = after
+    if location.offset < expected.end:
+        yield Damage(location, FilePlace(size, expected.end, NO_LEADER_EPOCH))
+    elif location.position < size and expected.limit is not None:
+        yield Damage(location, FilePlace(size, expected.limit, NO_LEADER_EPOCH))
+    elif (last := _complete_last_batch(storage, name, location)) is not None:
+        end = location.offset + last.record_count
+        yield Damage(location, FilePlace(size, end, last.leader_epoch))
 
 
 def valid_batches(content: Buffer) -> Iterator[Batch]:
     """Yield every batch of a file whose checksum is right, also those after damaged bytes."""
-    storage, name, end = MemoryStorage(), "", 0
+    storage = MemoryStorage()
+    name = ""
+    end = 0
     storage.append(name, content)
     for start in chain([0], _candidates(storage, name, 1)):
         if start >= end:
@@ -108,14 +110,16 @@ def header_at(storage: Storage, name: str, position: int) -> Batch | None:
 
 
 def _end_of_valid(
-    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+    storage: Storage, name: str, location: FilePlace, expected: KnownFile
 ) -> FilePlace:
-    """Return the place after the valid batches that begin at `place`."""
+    """Return the location after the valid batches that begin at `location`."""
     before_jump = None
-    for batch in checked_batches(storage, name, place.position):
-        if not _follows(batch, place, expected):
+    for batch in checked_batches(storage, name, location.position):
+        if not _follows(batch, location, expected):
             # If the last batch jumped ahead and this one goes back, the last one is wrong.
-            goes_back = batch.base_offset < place.offset or batch.leader_epoch < place.epoch
+            goes_back = (
+                batch.base_offset < location.offset or batch.leader_epoch < location.epoch
+            )
             if (
                 before_jump is not None
                 and goes_back
@@ -123,33 +127,35 @@ def _end_of_valid(
             ):
                 return before_jump
             break
-        is_new_epoch = batch.leader_epoch > max(place.epoch, expected.epoch_of(place.offset))
-        before_jump = place if is_new_epoch or batch.base_offset > place.offset else None
-        place = _after(batch, place.position)
-    is_last = place.position == storage.size(name)
+        is_new_epoch = batch.leader_epoch > max(
+            location.epoch, expected.epoch_of(location.offset)
+        )
+        before_jump = location if is_new_epoch or batch.base_offset > location.offset else None
+        location = _after(batch, location.position)
+    is_last = location.position == storage.size(name)
     if (
         is_last
         and before_jump is not None
-        and max(before_jump.epoch, 0) <= expected.next_epoch < place.epoch
+        and max(before_jump.epoch, 0) <= expected.next_epoch < location.epoch
     ):
         return before_jump
-    return place
+    return location
 
 
 def _next_valid(
-    storage: Storage, name: str, place: FilePlace, expected: KnownFile
+    storage: Storage, name: str, location: FilePlace, expected: KnownFile
 ) -> FilePlace | None:
-    """Return the place of the first valid batch after the damage at `place`, or None."""
-    header = header_at(storage, name, place.position)
+    """Return the location of the first valid batch after the damage at `location`, or None."""
+    header = header_at(storage, name, location.position)
     if header is None:
         return None
     if header.size >= HEADER_BYTES:
-        position = place.position + header.size
-        batch = _valid_at(storage, name, position, place, expected)
+        position = location.position + header.size
+        batch = _valid_at(storage, name, position, location, expected)
         if batch is not None:
             return FilePlace(position, batch.base_offset, batch.leader_epoch)
-    for position in _candidates(storage, name, place.position + 1):
-        batch = _valid_at(storage, name, position, place, expected)
+    for position in _candidates(storage, name, location.position + 1):
+        batch = _valid_at(storage, name, position, location, expected)
         # The value of a record may look like a batch, but the next batch does not follow it.
         if batch is not None and _is_continued(
             storage, name, _after(batch, position), expected
@@ -162,57 +168,59 @@ def _candidates(storage: Storage, name: str, position: int) -> Iterator[int]:
     """Yield the positions from `position` on whose bytes can begin a batch."""
     for start in range(position, storage.size(name), _PART_BYTES):
         part = b"".join(storage.read(name, start, _PART_BYTES + HEADER_BYTES))
-        for found in re.finditer(_HEADER_START, part):
-            if found.start() < _PART_BYTES:
-                yield start + found.start()
+        for match in re.finditer(_HEADER_START, part):
+            if match.start() < _PART_BYTES:
+                yield start + match.start()
 
 
 def _valid_at(
-    storage: Storage, name: str, position: int, place: FilePlace, expected: KnownFile
+    storage: Storage, name: str, position: int, location: FilePlace, expected: KnownFile
 ) -> Batch | None:
-    """Return the batch at a position, if it is valid and can be somewhere after `place`."""
+    """Return the batch at a position, if it is valid and can be somewhere after `location`."""
     header = header_at(storage, name, position)
     if header is None or not HEADER_BYTES <= header.size <= storage.size(name) - position:
         return None
     is_plausible = 0 <= header.record_count <= header.next_offset - header.base_offset
-    if not is_plausible or not _is_later(header, place, expected):
+    if not is_plausible or not _is_later(header, location, expected):
         return None
     return next(checked_batches(storage, name, position, header.size), None)
 
 
-def _is_continued(storage: Storage, name: str, place: FilePlace, expected: KnownFile) -> bool:
-    """Return True if the file ends at `place`, or has the header of a batch that follows."""
-    header = header_at(storage, name, place.position)
+def _is_continued(
+    storage: Storage, name: str, location: FilePlace, expected: KnownFile
+) -> bool:
+    """Return True if the file ends at `location`, or has the header of a batch that follows."""
+    header = header_at(storage, name, location.position)
     if header is None:
-        return place.position == storage.size(name)
-    return _follows(header, place, expected)
+        return location.position == storage.size(name)
+    return _follows(header, location, expected)
 
 
-def _complete_last_batch(storage: Storage, name: str, place: FilePlace) -> Batch | None:
-    """Return the header at `place` if the rest of the file is one batch, and not a torn one."""
-    header = header_at(storage, name, place.position)
+def _complete_last_batch(storage: Storage, name: str, location: FilePlace) -> Batch | None:
+    """Return the header at `location` if the rest of the file is one batch, and not a torn one."""
+    header = header_at(storage, name, location.position)
     if header is None or not 0 < header.record_count == header.next_offset - header.base_offset:
         return None
-    size = storage.size(name) - place.position
+    size = storage.size(name) - location.position
     if header.size == size:
         return header
     if size > _TAIL_BYTES_MAX:
         return None
-    rest = b"".join(storage.read(name, place.position, size))
+    rest = b"".join(storage.read(name, location.position, size))
     return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
 
 
-def _follows(batch: Batch, place: FilePlace, expected: KnownFile) -> bool:
+def _follows(batch: Batch, location: FilePlace, expected: KnownFile) -> bool:
     first = batch.base_offset
-    is_next = first == place.offset or first <= expected.gaps_below
-    return is_next and _is_later(batch, place, expected)
+    is_next = first == location.offset or first <= expected.gaps_below
+    return is_next and _is_later(batch, location, expected)
 
 
-def _is_later(batch: Batch, place: FilePlace, expected: KnownFile) -> bool:
+def _is_later(batch: Batch, location: FilePlace, expected: KnownFile) -> bool:
     return (
-        place.offset <= batch.base_offset <= batch.last_offset
+        location.offset <= batch.base_offset <= batch.last_offset
         and (expected.limit is None or batch.last_offset < expected.limit)
-        and batch.leader_epoch >= place.epoch
+        and batch.leader_epoch >= location.epoch
         and expected.epoch_of(batch.base_offset) in (NO_LEADER_EPOCH, batch.leader_epoch)
     )
 

@@ -101,6 +101,6 @@ def _empty_batch(start: Offset, end: Offset, epoch: LeaderEpoch) -> Batch:
 
 def _files(storage: Storage, log_name: str) -> Iterator[tuple[Offset, Offset, str]]:
     for name in storage.list(f"{log_name}/"):
-        found = name.endswith(_SUFFIX) and re.search(r"/([0-9]{20})-([0-9]{20})\.\w+$", name)
-        if found:
-            yield int(found[1]), int(found[2]), name
+        match = name.endswith(_SUFFIX) and re.search(r"/([0-9]{20})-([0-9]{20})\.\w+$", name)
+        if match:
+            yield int(match[1]), int(match[2]), name

@@ -38,16 +38,16 @@ def set_damage_aside(
     Raises:
         DamagedFile: the file cannot belong to this log.
     """
-    found = list(damage_in(storage, name, first, expected))
-    for damage in found:
+    damaged_parts = list(damage_in(storage, name, first, expected))
+    for damage in damaged_parts:
         _keep(storage, name, damage)
-    if found:
+    if damaged_parts:
         parts = [
             Splice(each.first.position, each.after.position, _placeholders(each, expected))
-            for each in found
+            for each in damaged_parts
         ]
         splice(storage, name, parts)
-    return bool(found)
+    return bool(damaged_parts)
 
 
 def splice(storage: Storage, name: str, parts: Iterable[Splice], new_name: str = "") -> None:
@@ -121,7 +121,7 @@ def _placeholders(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
     first, after = damage
     is_last = after.epoch == NO_LEADER_EPOCH
     known = expected.epochs.entries
-    epochs = EpochCache([each for each in known if each[1] < expected.epochs_below])
+    epochs = EpochCache([entry for entry in known if entry[1] < expected.epochs_below])
     unknown_from = max(first.offset, expected.epochs_below)
     if not is_last and unknown_from < after.offset and after.epoch > epochs.latest_epoch:
         epochs.assign(after.epoch, unknown_from)

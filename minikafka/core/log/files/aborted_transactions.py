@@ -30,7 +30,7 @@ class AbortedTransaction(NamedTuple):
 
 def encode_aborted_transactions(transactions: Iterable[AbortedTransaction]) -> bytes:
     """Return entries of a `.txnindex` file, which must be in the order of their markers."""
-    return b"".join(_ENTRY.pack(_VERSION, *each) for each in transactions)
+    return b"".join(_ENTRY.pack(_VERSION, *transaction) for transaction in transactions)
 
 
 def decode_aborted_transactions(
@@ -44,7 +44,7 @@ def decode_aborted_transactions(
     if len(data) % _ENTRY.size:
         reason = f"is damaged: it has {len(data)} bytes, not a multiple of {_ENTRY.size}"
         raise UnreadableFile(name, reason)
-    found: list[AbortedTransaction] = []
+    transactions: list[AbortedTransaction] = []
     last_marker = -1
     for version, *fields in _ENTRY.iter_unpack(data):
         if version != _VERSION:
@@ -53,5 +53,5 @@ def decode_aborted_transactions(
         if not 0 <= entry.first_offset <= entry.last_offset or entry.last_offset <= last_marker:
             raise UnreadableFile(name, f"is damaged: {entry} does not follow {last_marker}")
         last_marker = entry.last_offset
-        found.append(entry)
-    return found
+        transactions.append(entry)
+    return transactions

@@ -21,7 +21,7 @@ def decode_partition_metadata(text: str, name: str) -> TopicId:
         UnreadableFile: a line is wrong or missing.
     """
     lines = (line.partition(":") for line in text.splitlines() if line[:1] != "#")
-    fields = {key.strip(): value.strip() for key, found, value in lines if found}
+    fields = {key.strip(): value.strip() for key, separator, value in lines if separator}
     version = fields.get("version")
     if version is None:
         raise UnreadableFile(name, "is damaged: it has no version")

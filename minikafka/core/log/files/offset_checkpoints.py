@@ -32,14 +32,14 @@ def decode_offset_checkpoint(text: str, name: str) -> dict[TopicPartition, Offse
     Raises:
         UnreadableFile: a line is wrong or missing.
     """
-    found: dict[TopicPartition, Offset] = {}
+    offsets: dict[TopicPartition, Offset] = {}
     for number, fields in _entries(text, name):
         match fields:
             case topic, partition, offset if partition.isdecimal() and offset.isdecimal():
-                found[TopicPartition(topic, int(partition))] = int(offset)
+                offsets[TopicPartition(topic, int(partition))] = int(offset)
             case _:
                 raise _wrong_line(name, number, fields, "a topic, a partition and an offset")
-    return found
+    return offsets
 
 
 def encode_epoch_checkpoint(epochs: Iterable[tuple[LeaderEpoch, Offset]]) -> str:
@@ -53,14 +53,14 @@ def decode_epoch_checkpoint(text: str, name: str) -> list[tuple[LeaderEpoch, Off
     Raises:
         UnreadableFile: a line is wrong or missing.
     """
-    found: list[tuple[LeaderEpoch, Offset]] = []
+    epochs: list[tuple[LeaderEpoch, Offset]] = []
     for number, fields in _entries(text, name):
         match fields:
             case epoch, start_offset if epoch.isdecimal() and start_offset.isdecimal():
-                found.append((int(epoch), int(start_offset)))
+                epochs.append((int(epoch), int(start_offset)))
             case _:
                 raise _wrong_line(name, number, fields, "an epoch and an offset")
-    return found
+    return epochs
 
 
 def _encode(entries: Iterable[str]) -> str:

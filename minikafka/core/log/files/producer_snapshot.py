@@ -40,7 +40,7 @@ class SnapshotProducer(NamedTuple):
 def encode_producer_snapshot(producers: Sequence[SnapshotProducer]) -> bytes:
     """Return the content of a `.snapshot` file."""
     data = bytearray(_HEAD.pack(_VERSION, 0, len(producers)))
-    data += b"".join(_ENTRY.pack(*each) for each in producers)
+    data += b"".join(_ENTRY.pack(*producer) for producer in producers)
     checksum = crc32c(memoryview(data)[_CHECKED_FROM:])
     _HEAD.pack_into(data, 0, _VERSION, checksum, len(producers))
     return bytes(data)
