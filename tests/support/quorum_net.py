@@ -25,7 +25,7 @@ from minikafka.core.quorum.epochs import Timing
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes
-from minikafka.core.quorum.voter_changes import added, removed
+from minikafka.core.quorum.voter_changes import add_voter, remove_voter
 from minikafka.core.quorum.voters import Voter, VoterSet
 from tests.support.builders import open_log, quorum_machine
 
@@ -228,9 +228,9 @@ class QuorumNet:
         voters = machine.voter_set
         for node in nodes:
             if voters.get(node) is not None:
-                voters = removed(voters, node, ZERO_ID)
+                voters = remove_voter(voters, node, ZERO_ID)
             elif machine.leadership.has_caught_up((node, self.disk(node))):  # type: ignore[union-attr]
-                voters = added(voters, Voter(node, self.disk(node)))
+                voters = add_voter(voters, Voter(node, self.disk(node)))
             else:
                 return
         machine.change_voters(voters, self.now_ms, 0)

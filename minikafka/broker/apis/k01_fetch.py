@@ -37,7 +37,11 @@ from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
 from minikafka.broker.fetch.fetch_sessions import FetchSession, TargetKey
-from minikafka.broker.fetch.fetch_targets import FetchTarget, find_partition, note_follower
+from minikafka.broker.fetch.fetch_targets import (
+    FetchTarget,
+    find_partition,
+    record_follower_fetch,
+)
 from minikafka.broker.fetch.idle_partitions import IdlePartitions
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition
@@ -171,7 +175,7 @@ def _session(
     session = cache.find(
         request.session_id, request.session_epoch, uses_topic_ids=uses_topic_ids
     )
-    session.go_on(_forgotten(request) if request.forgotten else (), context.received_ms)
+    session.begin_request(_forgotten(request) if request.forgotten else (), context.received_ms)
     return session, False
 
 
@@ -294,7 +298,7 @@ def _note_progress(
         try:
             partition = find_partition(replicas, target, from_replica=True)
             target.noted_by = partition.leader
-            if note_follower(replicas, partition, target, now_ms):
+            if record_follower_fetch(replicas, partition, target, now_ms):
                 moved.append(partition)
         except KafkaError:
             # Reading this partition fails with the same error, which the response then has.

@@ -27,7 +27,7 @@ from minikafka.broker.purgatory import settled
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.quorum.voter_changes import added
+from minikafka.core.quorum.voter_changes import add_voter, check_can_add_voter
 from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
@@ -50,7 +50,7 @@ async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
     voter = Voter(request.voter_id, directory_id, endpoints)
     machine = quorum.machine
     machine.check_voters_may_change("adding")
-    added(machine.voter_set, voter)
+    check_can_add_voter(machine.voter_set, voter)
     deadline_ms = clock.monotonic_ms() + max(0, to_ms(request.timeout))
 
     def caught_up() -> bool:
@@ -64,7 +64,7 @@ async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
             ErrorCode.REQUEST_TIMED_OUT, f"Node {voter.voter_id} has not caught up in time."
         )
     await quorum.change_voters(
-        lambda voters: added(voters, voter),
+        lambda voters: add_voter(voters, voter),
         deadline_ms,
         until_committed=optional(request, "ack_when_committed", True),
     )

@@ -20,7 +20,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.quorum.voter_changes import removed
+from minikafka.core.quorum.voter_changes import remove_voter
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -40,6 +40,6 @@ async def remove_raft_voter(request: Any, context: RequestContext) -> Shape:
     broker.quorum.machine.check_voters_may_change("removing")
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
     await broker.quorum.change_voters(
-        lambda voters: removed(voters, request.voter_id, directory_id), deadline_ms
+        lambda voters: remove_voter(voters, request.voter_id, directory_id), deadline_ms
     )
     return {"error_code": ErrorCode.NONE, "error_message": None}

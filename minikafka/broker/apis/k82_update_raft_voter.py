@@ -21,7 +21,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.quorum.voter_changes import updated
+from minikafka.core.quorum.voter_changes import update_voter
 from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -64,4 +64,4 @@ async def _update(request: Any, context: RequestContext) -> None:
     endpoints = tuple(Endpoint(each.name, each.host, each.port) for each in request.listeners)
     voter = Voter(request.voter_id, request.voter_directory_id or ZERO_ID, endpoints)
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
-    await broker.quorum.change_voters(lambda voters: updated(voters, voter), deadline_ms)
+    await broker.quorum.change_voters(lambda voters: update_voter(voters, voter), deadline_ms)

@@ -226,7 +226,7 @@ class QuotaDispatcher(Dispatcher):
             return FetchResponse(topics=[])
         for topic in response.topics:
             for partition in topic.partitions:
-                session.offer_again(topic.name, topic.topic_id, partition.index)
+                session.mark_for_resend(topic.name, topic.topic_id, partition.index)
         return FetchResponse(session_id=response.session_id, topics=[])
 
 

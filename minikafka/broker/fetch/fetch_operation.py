@@ -14,10 +14,10 @@ from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, Tar
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
     is_quiet,
+    is_stale_metadata_error,
     knows_watermark,
-    may_come_true,
-    note_follower,
     read_target,
+    record_follower_fetch,
     response_order,
     waiting_bytes,
     watermark_response,
@@ -120,7 +120,7 @@ class FetchOperation(ParkedFetch):
         The limits cut a response at a whole batch. With a limit near min_bytes, the fetch would
         otherwise always wait.
         """
-        throttles = self._throttles()
+        throttles = self._is_throttling()
         size = sum(
             max(
                 response.size,
@@ -166,7 +166,7 @@ class FetchOperation(ParkedFetch):
         session = self._session
         from_replica = self._from_replica
         full = self._full or session is None
-        throttles = self._throttles()
+        throttles = self._is_throttling()
         looked_at = self._targets if full or session is None else session.dirty
         for key, target in tuple(looked_at.items()):
             if not full and is_quiet(target, from_replica=from_replica):
@@ -191,12 +191,14 @@ class FetchOperation(ParkedFetch):
             else:
                 if response.error_code:
                     left = max(0, left)
-                if not self._weigh(gathered, target, response, last_try=last_try):
+                if not self._classify_empty_response(
+                    gathered, target, response, last_try=last_try
+                ):
                     continue
             gathered.results.append((key, target, response))
         return gathered
 
-    def _weigh(
+    def _classify_empty_response(
         self,
         gathered: _Gathered,
         target: FetchTarget,
@@ -220,7 +222,7 @@ class FetchOperation(ParkedFetch):
             # The fetcher has to act first, so waiting would bring no records.
             gathered.urgent = True
         elif self._from_replica:
-            self._note_progress(target, response)
+            self._record_progress(target, response)
             # A follower gets a new log start at once, because DeleteRecords waits for it. It gets
             # a new high watermark at once if it reports its own (KIP-1166).
             started = response.log_start_offset != target.cached_log_start_offset
@@ -239,13 +241,13 @@ class FetchOperation(ParkedFetch):
         return (
             self._from_replica
             and target.topic != CLUSTER_METADATA_TOPIC
-            and may_come_true(response.error_code)
+            and is_stale_metadata_error(response.error_code)
         )
 
     def _now_ms(self) -> int:
         return self._replicas.clock.steady_ms()
 
-    def _throttles(self) -> bool:
+    def _is_throttling(self) -> bool:
         """Return True if a follower fetches and the leader's quota is exceeded."""
         quota = self._replicas.throttles.leader
         return quota.active and self._from_replica and quota.is_exceeded(self._now_ms())
@@ -276,7 +278,7 @@ class FetchOperation(ParkedFetch):
         if size:
             quota.record(size, self._now_ms())
 
-    def _note_progress(self, target: FetchTarget, response: FetchPartitionResponse) -> None:
+    def _record_progress(self, target: FetchTarget, response: FetchPartitionResponse) -> None:
         """Record the follower's offset if this broker did not lead yet when the request arrived.
 
         If that advances the high watermark, send the new value: the session assumes that the
@@ -286,7 +288,7 @@ class FetchOperation(ParkedFetch):
         if partition is None or partition.leader is target.noted_by or target.replica_id < 0:
             return
         target.noted_by = partition.leader
-        if note_follower(self._replicas, partition, target, self._now_ms()):
+        if record_follower_fetch(self._replicas, partition, target, self._now_ms()):
             partition.high_watermark_moved.wake()
             response.high_watermark = partition.log.high_watermark
             response.last_stable_offset = partition.log.last_stable_offset
@@ -302,22 +304,22 @@ class FetchOperation(ParkedFetch):
             self._record_throttled(gathered)
         results: list[PartitionResult] = []
         if self._idle is not None:
-            results = self._idle.completed(gathered.results)
+            results = self._idle.complete(gathered.results)
         elif session is None:
             results += gathered.results
         else:
             session.parked = None
             for key, target, response in gathered.results:
-                if self._settle(session, key, target, response) or self._full:
+                if self._update_session_partition(session, key, target, response) or self._full:
                     results.append((key, target, response))
         if gathered.refused:
             results.sort(key=lambda result: response_order(result[2].error_code))
-        answer = _response(results, 0 if session is None else session.number)
+        answer = _build_response(results, 0 if session is None else session.number)
         if gathered.refused:
             self._on_refusal(answer)
         self.answer.set(answer)
 
-    def _settle(
+    def _update_session_partition(
         self,
         session: FetchSession,
         key: TargetKey,
@@ -342,7 +344,7 @@ class FetchOperation(ParkedFetch):
             # A follower that must truncate ignores the high watermark of the same response.
             target.cached_high_watermark = -1
         target.cached_log_start_offset = response.log_start_offset
-        if not repeats and self._left_out(target, response):
+        if not repeats and self._has_unsent_records(target, response):
             # The records did not fit. The target keeps its place before targets that were served.
             return news
         if response.error_code:
@@ -355,7 +357,9 @@ class FetchOperation(ParkedFetch):
             session.dirty[key] = target
         return news
 
-    def _left_out(self, target: FetchTarget, response: FetchPartitionResponse) -> bool:
+    def _has_unsent_records(
+        self, target: FetchTarget, response: FetchPartitionResponse
+    ) -> bool:
         """Return True if the partition has records that did not fit into the response."""
         end = response.high_watermark
         if self._from_replica and target.partition is not None:
@@ -363,7 +367,7 @@ class FetchOperation(ParkedFetch):
         return target.fetch_offset < end
 
 
-def _response(results: Iterable[PartitionResult], session_id: int) -> FetchResponse:
+def _build_response(results: Iterable[PartitionResult], session_id: int) -> FetchResponse:
     """Group the partitions by topic, in their order, as Kafka does."""
     response = FetchResponse(session_id=session_id, topics=[])
     last: FetchTopicResponse | None = None

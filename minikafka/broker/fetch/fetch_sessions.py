@@ -103,7 +103,7 @@ class FetchSession(Watcher):
         """
         return not self.targets and not self.from_replica
 
-    def go_on(self, forgotten: Iterable[TargetKey], now_ms: int) -> None:
+    def begin_request(self, forgotten: Iterable[TargetKey], now_ms: int) -> None:
         """Start the session's next request; answer a parked request first."""
         self.used_ms = now_ms
         if self.parked is not None:
@@ -134,7 +134,7 @@ class FetchSession(Watcher):
         if partition is not None:
             self._leave(partition)
 
-    def offer_again(self, topic: str | None, topic_id: TopicId | None, index: int) -> None:
+    def mark_for_resend(self, topic: str | None, topic_id: TopicId | None, index: int) -> None:
         """Read a partition again for the next request: the client did not get its records."""
         for label in (topic_id, topic):
             target = self.targets.get((label, index))
@@ -156,7 +156,7 @@ class FetchSession(Watcher):
         """
         partition = condition.owner
         if not isinstance(partition, Partition):
-            self._resolve()
+            self._resolve_unknown_partitions()
             return
         key = self._keys.get(partition)
         if key is None:
@@ -208,7 +208,7 @@ class FetchSession(Watcher):
         partition.log_end_moved.watchers.pop(self, None)
         partition.high_watermark_moved.watchers.pop(self, None)
 
-    def _resolve(self) -> None:
+    def _resolve_unknown_partitions(self) -> None:
         """Look up unknown partitions again, because newer metadata has been applied."""
         for key, target in tuple(self._unresolved.items()):
             if target.topic is None and target.topic_id is not None:

@@ -120,7 +120,7 @@ _NOT_YET = frozenset(
 )
 
 
-def may_come_true(error_code: int) -> bool:
+def is_stale_metadata_error(error_code: int) -> bool:
     """Return True if a follower's error may only mean that this broker's metadata is stale."""
     return error_code in _NOT_YET
 
@@ -186,7 +186,7 @@ def find_partition(
     return partition
 
 
-def note_follower(
+def record_follower_fetch(
     replicas: ReplicaManager, partition: Partition, target: FetchTarget, now_ms: int
 ) -> bool:
     """Record a follower's offset; return whether to wake waits for the high watermark.

@@ -168,7 +168,7 @@ class IdlePartitions(Watcher):
                 targets[key].any_replica = self._any_replica
         return {key: targets[key] for key, _ in changed}
 
-    def completed(self, results: Iterable[PartitionResult]) -> list[PartitionResult]:
+    def complete(self, results: Iterable[PartitionResult]) -> list[PartitionResult]:
         """End the fetch; return `results` and those of the idle partitions, in request order."""
         read = {result[0]: result for result in results}
         requested = self.requested

@@ -75,7 +75,7 @@ class MetadataLeader(PartitionLeader):
         self, fetch_offset: Offset, last_fetched_epoch: int, response: FetchPartitionResponse
     ) -> None:
         """Add to a response where the fetcher's log diverges, or the snapshot that it needs."""
-        divergence = self._machine.parting(fetch_offset, last_fetched_epoch)
+        divergence = self._machine.find_divergence(fetch_offset, last_fetched_epoch)
         if isinstance(divergence, SnapshotId):
             response.snapshot_id = divergence
         else:

@@ -67,9 +67,9 @@ class BestCopies:
             self._awaited.clear()
             elected = [partition for partition in doubtful if self._is_elected(partition)]
             for first in range(0, len(elected), _PARTITIONS_AT_ONCE):
-                await self._compare(elected[first : first + _PARTITIONS_AT_ONCE])
+                await self._try_to_lead(elected[first : first + _PARTITIONS_AT_ONCE])
             if not self._is_patient:
-                self._report(doubtful)
+                self._report_waiting(doubtful)
             await self._wait_for_metadata(offset)
 
     async def _wait_for_metadata(self, offset: Offset) -> None:
@@ -87,9 +87,9 @@ class BestCopies:
         is_leader = state is not None and state.leader == self._services.node_id
         return is_leader and partition.is_doubtful and not partition.deleted
 
-    async def _compare(self, partitions: Sequence[Partition]) -> None:
+    async def _try_to_lead(self, partitions: Sequence[Partition]) -> None:
         """Make one attempt to lead these partitions."""
-        for partition, copies in (await self._ask(partitions)).items():
+        for partition, copies in (await self._query_replicas(partitions)).items():
             others = other_replicas(self._services, partition)
             silent = [broker_id for broker_id in others if broker_id not in copies]
             allows_loss = partition.log.config.unclean_leader_election_enable
@@ -101,7 +101,7 @@ class BestCopies:
                 self._replicas.on_copied(partition)
         self._on_change()
 
-    async def _ask(
+    async def _query_replicas(
         self, partitions: Sequence[Partition]
     ) -> dict[Partition, dict[BrokerId, _Copy]]:
         """Return the copies of the replicas that respond, with one request for each broker."""
@@ -132,7 +132,7 @@ class BestCopies:
             if copy.end_offset < start or not (is_newer or log.log_end_offset < start):
                 continue
             try:
-                await self._follow(partition, source, copy)
+                await self._copy_log(partition, source, copy)
             except (ChannelClosed, KafkaError):
                 self._awaited[partition] = [source]
                 return False
@@ -140,7 +140,7 @@ class BestCopies:
             logger.warning(message, log.name, log.log_end_offset, source)
         return True
 
-    async def _follow(self, partition: Partition, source: BrokerId, copy: _Copy) -> None:
+    async def _copy_log(self, partition: Partition, source: BrokerId, copy: _Copy) -> None:
         """Copy another replica's log up to its end, or up to records that it cannot read."""
         log = partition.log
         follower = PartitionFollower(log, leader_id=source, leader_epoch=copy.last_epoch)
@@ -162,7 +162,7 @@ class BestCopies:
             if (log.log_end_offset, log.last_epoch) == before:
                 return
 
-    def _report(self, doubtful: Sequence[Partition]) -> None:
+    def _report_waiting(self, doubtful: Sequence[Partition]) -> None:
         """Print one line for each set of brokers that partitions wait for."""
         image = self._services.metadata.image
         names: dict[tuple[BrokerId, ...], list[str]] = {}

@@ -139,19 +139,20 @@ class HoleCopy:
             if fetched.log_start_offset > self._next:
                 self.other_start = fetched.log_start_offset
             batches = received_batches(fetched)
-            is_more = bool(batches) and all(map(self._take, batches))
+            is_more = bool(batches) and all(map(self._add_batch, batches))
         if self.end > self.start:
             self._fill()
         self._storage.delete(self._file)
 
-    def _take(self, batch: Batch) -> bool:
+    def _add_batch(self, batch: Batch) -> bool:
         """Add the next batch of the other replica; return True if the copy needs more."""
         hole = self._hole
         log = self._log
         first = batch.base_offset
         epoch = log.epochs.epoch_of(max(first, self.start))
         matches = first < log.log_end_offset and (
-            epoch == batch.leader_epoch or (epoch > batch.leader_epoch and self._had(batch))
+            epoch == batch.leader_epoch
+            or (epoch > batch.leader_epoch and self._matches_damaged_header(batch))
         )
         is_after_gap = first > self._next
         if is_after_gap:
@@ -173,7 +174,7 @@ class HoleCopy:
             self.end = self._next
         return self.end < hole.end
 
-    def _had(self, batch: Batch) -> bool:
+    def _matches_damaged_header(self, batch: Batch) -> bool:
         """Return True if the damaged bytes have this batch's offset, length, epoch and CRC."""
         location = self._hole.files[0], self._storage.size(self._file)
         start = b"".join(self._storage.read(*location, ATTRIBUTES_POSITION))

@@ -146,7 +146,9 @@ class IsrChanges:
         response.on_done(lambda done: self._on_response(batch, done))
 
     def _request(self, batch: list[_Change]) -> object:
-        partitions = ((change.partition.topic_id, self._shape(change)) for change in batch)
+        partitions = (
+            (change.partition.topic_id, self._partition_fields(change)) for change in batch
+        )
         return build_request(
             ApiKey.ALTER_PARTITION,
             VERSION,
@@ -157,7 +159,7 @@ class IsrChanges:
             },
         )
 
-    def _shape(self, change: _Change) -> Shape:
+    def _partition_fields(self, change: _Change) -> Shape:
         request = change.request
         members = [
             {

@@ -53,20 +53,20 @@ class LogCleaner:
         log.cleaner.enable is false.
         """
         cleans = self._metadata.image.broker_config().log_cleaner_enable
-        self._retain(
+        self._apply_retention(
             replica
             for replica in self._replicas
             if not (cleans and replica.log.config.compacted)
         )
 
-    def _retain(self, partitions: Iterable[Partition]) -> None:
+    def _apply_retention(self, partitions: Iterable[Partition]) -> None:
         now_timestamp_ms = self._clock.wall_ms()
         for partition in partitions:
             # Damage can make a segment look older than it is, and followers would delete it, too.
             is_known = not partition.log.awaits_copy and not partition.log.unverified_below
             if partition.leader is not None and is_known:
                 before = partition.log.log_start_offset
-                lead_ms = partial(self._lead_ms, partition.log)
+                lead_ms = partial(self._clock_advance_ms, partition.log)
                 if apply_retention(partition.log, now_timestamp_ms, lead_ms) > before:
                     # Followers need the new log start to delete these records, too.
                     partition.wake_all()
@@ -83,7 +83,7 @@ class LogCleaner:
             for replica in self._replicas
         }
 
-    def _lead_ms(self, log: PartitionLog, offset: Offset) -> int:
+    def _clock_advance_ms(self, log: PartitionLog, offset: Offset) -> int:
         """Return how far the clock was advanced when the record at `offset` was written."""
         if log.config.log_append_time:
             return 0
@@ -116,9 +116,13 @@ class LogCleaner:
     async def clean(self) -> None:
         """Compact the logs that are due, the dirtiest first; then apply their retention."""
         if self._running:
-            while (chosen := self._dirtiest()) is not None and await self._compact(*chosen):
+            while (chosen := self._find_dirtiest()) is not None and await self._compact(
+                *chosen
+            ):
                 continue
-            self._retain(replica for replica in self._replicas if replica.log.config.compacted)
+            self._apply_retention(
+                replica for replica in self._replicas if replica.log.config.compacted
+            )
 
     async def compact(self, partition: Partition) -> None:
         """Compact one log now, regardless of min.cleanable.dirty.ratio."""
@@ -130,7 +134,7 @@ class LogCleaner:
         while not done and not log.holes:
             done = await self._compact(log, _backlog(log, self._clock.wall_ms()))
 
-    def _dirtiest(self) -> tuple[PartitionLog, Backlog] | None:
+    def _find_dirtiest(self) -> tuple[PartitionLog, Backlog] | None:
         """Return the log with the highest dirty ratio, or None if no log is due."""
         now_timestamp_ms = self._clock.wall_ms()
         due: list[tuple[PartitionLog, Backlog]] = []
@@ -146,7 +150,7 @@ class LogCleaner:
                 due.append((log, pending))
         return max(due, key=lambda candidate: candidate[1].ratio, default=None)
 
-    def _holds(self, log: PartitionLog) -> bool:
+    def _is_hosted(self, log: PartitionLog) -> bool:
         partition = self._replicas.partition(log.partition)
         return partition is not None and partition.log is log
 
@@ -167,7 +171,7 @@ class LogCleaner:
                     pause_s = round(looked_at / max(rate, _RATE_MIN), 6)
                     looked_at = 0
                     await (self._work.pause(pause_s) if pause_s else asyncio.sleep(0))
-                    if not self._holds(log):
+                    if not self._is_hosted(log):
                         return True  # the log's files are deleted and must not be written again
         except DamagedRecords:
             await asyncio.sleep(0)  # the repair begins; a later pass compacts the log

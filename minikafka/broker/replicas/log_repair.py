@@ -73,23 +73,23 @@ class LogRepair:
                 self._start("log verification", self._verify_all)
         if partition.log.holes and partition not in self._healing:
             self._healing[partition] = None
-            self._start("log repair", partial(self._heal, partition))
+            self._start("log repair", partial(self._fill_holes, partition))
         if partition.is_doubtful and not self._is_comparing:
             self._is_comparing = True
-            self._start("comparison of replicas", self._compare)
+            self._start("comparison of replicas", self._choose_best_copies)
 
     def on_damage(self, damage: DamagedRecords) -> None:
-        """Mend the file in which a reader has found damage, after the reader has finished."""
+        """Repair the file in which a reader has found damage, after the reader has finished."""
         topic, _, index = damage.name.rpartition("/")[0].rpartition("-")
         partition = self._replicas.partition((topic, int(index)))
         for segment in () if partition is None else partition.log.segments:
             if segment.name == damage.name and segment not in self._suspects:
                 assert partition is not None
                 self._suspects[segment] = None
-                self._start("log repair", partial(self._mend, partition, segment))
+                self._start("log repair", partial(self._repair_segment, partition, segment))
 
     def _start(self, what: str, work: Callable[[], Awaitable[None]]) -> None:
-        async def until_the_disk_fails() -> None:
+        async def run_until_disk_fails() -> None:
             try:
                 await work()
             except KafkaError as error:
@@ -97,15 +97,15 @@ class LogRepair:
                     raise
                 logger.debug("the %s ends, because the broker halts: %s", what, error)
 
-        self._services.work.keep_going(what, until_the_disk_fails())
+        self._services.work.keep_going(what, run_until_disk_fails())
 
-    async def _mend(self, partition: Partition, segment: Segment) -> None:
+    async def _repair_segment(self, partition: Partition, segment: Segment) -> None:
         if not partition.deleted:
-            partition.log.mend(segment)
-            self._after_mending(partition)
+            partition.log.repair_segment(segment)
+            self._on_repaired(partition)
         del self._suspects[segment]
 
-    def _after_mending(self, partition: Partition) -> None:
+    def _on_repaired(self, partition: Partition) -> None:
         if partition.log.holes:
             self.watch(partition)
         else:
@@ -129,9 +129,9 @@ class LogRepair:
                 await self._services.purgatory.pause(_STEP_PAUSE_MS)
                 if partition.deleted:
                     return
-        self._after_mending(partition)
+        self._on_repaired(partition)
 
-    async def _heal(self, partition: Partition) -> None:
+    async def _fill_holes(self, partition: Partition) -> None:
         """Ask the other replicas again and again, until the log has no hole."""
         log = partition.log
         clock = self._services.clock
@@ -139,7 +139,7 @@ class LogRepair:
         reported: dict[tuple[Hole, bool], None] = {}
         while log.holes and not partition.deleted:
             holes = log.holes
-            silent = [await self._ask_all(partition, hole) for hole in holes]
+            silent = [await self._copy_from_replicas(partition, hole) for hole in holes]
             if partition.deleted or log.holes != holes:
                 continue
             # The records count as lost only after every other replica has responded.
@@ -160,7 +160,7 @@ class LogRepair:
             self._replicas.on_copied(partition)
             self._on_change()
 
-    async def _compare(self) -> None:
+    async def _choose_best_copies(self) -> None:
         await BestCopies(self._services, self._replicas, self._on_change).run()
         self._is_comparing = False
 
@@ -172,7 +172,7 @@ class LogRepair:
         state = self._services.metadata.image.partition(partition.topic_partition)
         return NO_LEADER if state is None else state.leader
 
-    async def _ask_all(self, partition: Partition, hole: Hole) -> list[BrokerId]:
+    async def _copy_from_replicas(self, partition: Partition, hole: Hole) -> list[BrokerId]:
         """Ask each replica for a hole's records; return the brokers that have not responded."""
         leader = self._leader(partition)
         others = other_replicas(self._services, partition)
@@ -182,19 +182,19 @@ class LogRepair:
         for broker_id in sorted(others, key=lambda replica: replica != leader):
             if partition.deleted or hole not in partition.log.holes:
                 return others
-            copy = await self._ask(partition, hole, broker_id)
+            copy = await self._copy_from_replica(partition, hole, broker_id)
             if copy is None:
                 silent.append(broker_id)
             elif copy.other_start is not None and copy.end == copy.start:
                 starts.append(copy.other_start)
                 if broker_id == leader:  # the leader has deleted these records
-                    self._skip(partition, hole, copy.other_start)
+                    self._skip_lost_start(partition, hole, copy.other_start)
         is_missing = not any(map(self._storage.size, hole.files))
         if is_missing and not silent and partition.leader is not None:
-            self._skip(partition, hole, min(starts, default=hole.end))
+            self._skip_lost_start(partition, hole, min(starts, default=hole.end))
         return silent
 
-    async def _ask(
+    async def _copy_from_replica(
         self, partition: Partition, hole: Hole, broker_id: BrokerId
     ) -> HoleCopy | None:
         """Copy what one replica has of a hole; return None if it has not responded."""
@@ -216,7 +216,7 @@ class LogRepair:
             )
         return copy
 
-    def _skip(self, partition: Partition, hole: Hole, offset: Offset) -> None:
+    def _skip_lost_start(self, partition: Partition, hole: Hole, offset: Offset) -> None:
         """Start a log later if its first records are gone, as Kafka does."""
         log = partition.log
         offset = min(offset, hole.end)

@@ -103,7 +103,7 @@ class Followed:
         self.valid_from = valid_from
 
 
-def _asked_topics(
+def _topics_to_fetch(
     followed: Mapping[tuple[str, int], Followed],
     names: Iterable[TopicPartition],
     max_bytes: int,
@@ -278,7 +278,7 @@ class ReplicaFetcher:
 
     def _send(self) -> None:
         full = self._session_id == 0
-        topics = _asked_topics(
+        topics = _topics_to_fetch(
             self._followed,
             self._all_names() if full else self._changed,
             self._config.replica_fetch_max_bytes,
@@ -310,7 +310,7 @@ class ReplicaFetcher:
         self._in_flight += 1
         number = self._sent
         answer = self._channel.request(ApiKey.FETCH, FETCH_VERSION, request)
-        answer.on_done(lambda done: self._on_answer(number, done))
+        answer.on_done(lambda done: self._on_response(number, done))
 
     def _all_names(self) -> list[TopicPartition]:
         names = [followed.partition.topic_partition for followed in self._followed.values()]
@@ -318,7 +318,7 @@ class ReplicaFetcher:
 
     # responses
 
-    def _on_answer(self, number: int, done: Deferred[Any]) -> None:
+    def _on_response(self, number: int, done: Deferred[Any]) -> None:
         self._in_flight -= 1
         if self._closed:
             return
@@ -338,11 +338,11 @@ class ReplicaFetcher:
         if not response.session_id:
             self._session_epoch = 0
         self._session_id = response.session_id
-        if response.topics and self._take(response, number):
+        if response.topics and self._apply_response(response, number):
             self._on_change()
         self._scheduled_send()
 
-    def _take(self, response: FetchResponse, number: int) -> bool:
+    def _apply_response(self, response: FetchResponse, number: int) -> bool:
         """Apply a response; return whether it brought anything new."""
         changed = False
         for topic in response.topics:
@@ -357,7 +357,7 @@ class ReplicaFetcher:
                 ):
                     continue
                 if number < followed.valid_from:
-                    self._ask_for_all(followed)
+                    self._refetch_all(followed)
                 elif self._on_partition(followed, fetched):
                     changed = True
         return changed
@@ -369,7 +369,7 @@ class ReplicaFetcher:
         if follower is None or follower.leader_id != self.leader_id:
             return False
         if fetched.error_code or fetched.diverging_epoch is not None:
-            self._on_trouble(followed, follower, fetched)
+            self._handle_error_or_divergence(followed, follower, fetched)
             return False
         log = follower.log
         start = log.log_start_offset
@@ -410,7 +410,7 @@ class ReplicaFetcher:
             quota.record(size, now_ms)
         return partition.log.log_end_offset < high_watermark and quota.is_exceeded(now_ms)
 
-    def _on_trouble(
+    def _handle_error_or_divergence(
         self, followed: Followed, follower: PartitionFollower, fetched: FetchPartitionResponse
     ) -> None:
         """Truncate and fetch again if the logs differ; back off after any other error."""
@@ -418,12 +418,12 @@ class ReplicaFetcher:
             committed = follower.log.high_watermark
             follower.on_divergence(*fetched.diverging_epoch)
             followed.partition.records_lost += max(0, committed - follower.log.high_watermark)
-            self._ask_anew(followed)
+            self._refetch(followed)
             return
         if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
             fetched.log_start_offset
         ):
-            self._ask_anew(followed)
+            self._refetch(followed)
             return
         logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
         if fetched.error_code in _UNREADABLE:
@@ -457,12 +457,12 @@ class ReplicaFetcher:
             self._config.replica_fetch_backoff_ms / 1000, self._retry, name
         )
 
-    def _ask_anew(self, followed: Followed) -> None:
+    def _refetch(self, followed: Followed) -> None:
         """Fetch from the new log end, and ignore the responses for the old one."""
         followed.valid_from = self._sent + 1
         self._changed[followed.partition.topic_partition] = None
 
-    def _ask_for_all(self, followed: Followed) -> None:
+    def _refetch_all(self, followed: Followed) -> None:
         """Make the leader repeat what it sent in a response that was ignored.
 
         The session sends changes only. After a partition is removed and added again, the

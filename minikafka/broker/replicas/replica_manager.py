@@ -84,11 +84,11 @@ class Throttles:
             self.follower.throttle(name, throttled_partitions(following, self._node_id))
         if len(topics) < len(delta.configs_changed):
             values = image.broker_overrides(self._node_id)
-            self.leader.bound = _rate(values.get(LEADER_RATE))
-            self.follower.bound = _rate(values.get(FOLLOWER_RATE))
+            self.leader.bound = _parse_rate(values.get(LEADER_RATE))
+            self.follower.bound = _parse_rate(values.get(FOLLOWER_RATE))
 
 
-def _rate(text: str | None) -> int | None:
+def _parse_rate(text: str | None) -> int | None:
     """Return the rate in a config value; None, which sets no limit, if it is not a number."""
     try:
         return None if text is None else int(text)
@@ -201,7 +201,7 @@ class ReplicaManager:
         """
         partition = self._partitions.get((topic, index))
         if partition is None or (partition.internal and not internal):
-            raise KafkaError(self._absent(topic, index))
+            raise KafkaError(self._not_hosted_error(topic, index))
         leader = partition.leader
         if current_leader_epoch >= 0:
             epoch = self.leader_epoch(partition)
@@ -240,7 +240,7 @@ class ReplicaManager:
         state = self._state(*partition.topic_partition)
         return -1 if state is None else state.leader_epoch
 
-    def _absent(self, topic: str, index: int) -> ErrorCode:
+    def _not_hosted_error(self, topic: str, index: int) -> ErrorCode:
         known = self._state(topic, index) is not None
         return (
             ErrorCode.NOT_LEADER_OR_FOLLOWER if known else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -291,11 +291,11 @@ class ReplicaManager:
         """Find followers that have fallen behind; runs twice in each replica.lag.time.max.ms."""
         for count, partition in enumerate(self, 1):
             if partition.leader is not None:
-                self._reconsider(partition, partition.leader)
+                self._update_isr_and_watermark(partition, partition.leader)
             if count % _CHECKED_AT_ONCE == 0:
                 yield
 
-    def _reconsider(self, partition: Partition, leader: PartitionLeader) -> None:
+    def _update_isr_and_watermark(self, partition: Partition, leader: PartitionLeader) -> None:
         """Request another ISR if needed, and advance the high watermark if possible."""
         self._on_isr_wanted(partition)
         if leader.maybe_advance_high_watermark(self.clock.steady_ms()):
@@ -333,7 +333,7 @@ class ReplicaManager:
         state = self._state(*partition.topic_partition)
         partition.is_held = False
         if state is not None and partition.leader is None:
-            self._take_role(partition, state)
+            self._apply_role(partition, state)
         self._on_role(partition)
         partition.wake_all()
 
@@ -416,9 +416,9 @@ class ReplicaManager:
         for partition in self:
             leader = partition.leader
             if leader is not None and len(leader.isr) < len(leader.replicas):
-                self._reconsider(partition, leader)
+                self._update_isr_and_watermark(partition, leader)
 
-    def _eligible(self, broker_id: BrokerId, broker_epoch: int) -> bool:
+    def _is_isr_eligible(self, broker_id: BrokerId, broker_epoch: int) -> bool:
         """Return True if the controller would accept the broker into an ISR."""
         broker = None if self._image is None else self._image.brokers.get(broker_id)
         return (
@@ -450,7 +450,7 @@ class ReplicaManager:
             return
         if partition is None:
             partition = self._open(topic_partition, topic_id, state, image)
-        self._take_role(partition, state)
+        self._apply_role(partition, state)
         self._on_role(partition)
         partition.wake_all()
 
@@ -492,17 +492,17 @@ class ReplicaManager:
     def _is_marked(self, partition: Partition) -> bool:
         return self._storage.size(mark_file(partition.log.name)) > 0
 
-    def _take_role(self, partition: Partition, state: PartitionImage) -> None:
+    def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
         if partition.is_doubtful:
-            self._review_doubt(partition, state)
+            self._review_doubtful_log(partition, state)
         if state.leader != self.node_id:
-            self._follow(partition, state)
+            self._become_follower(partition, state)
         elif partition.is_doubtful:
             partition.follower = None  # `BestCopies` comes first
         else:
-            self._lead(partition, state)
+            self._become_leader(partition, state)
 
-    def _review_doubt(self, partition: Partition, state: PartitionImage) -> None:
+    def _review_doubtful_log(self, partition: Partition, state: PartitionImage) -> None:
         assert self._image is not None
         if state.leader not in (NO_LEADER, self.node_id):
             partition.is_last_resort = False
@@ -515,7 +515,7 @@ class ReplicaManager:
         if is_vouched and not self._is_marked(partition):
             self.trust(partition)
 
-    def _lead(self, partition: Partition, state: PartitionImage) -> None:
+    def _become_leader(self, partition: Partition, state: PartitionImage) -> None:
         now_ms = self.clock.steady_ms()
         leader = partition.leader
         if leader is not None and leader.leader_epoch == state.leader_epoch:
@@ -539,13 +539,13 @@ class ReplicaManager:
             partition_epoch=state.partition_epoch,
             lag_max_ms=self._config.replica_lag_time_max_ms,
             now_ms=now_ms,
-            eligible=self._eligible,
+            eligible=self._is_isr_eligible,
             tenure=None if leader is None else leader.tenure,
         )
         self._on_led(partition)
         partition.leader.maybe_advance_high_watermark(now_ms)
 
-    def _follow(self, partition: Partition, state: PartitionImage) -> None:
+    def _become_follower(self, partition: Partition, state: PartitionImage) -> None:
         partition.leader = None
         if state.leader == NO_LEADER or partition.is_held:
             partition.follower = None

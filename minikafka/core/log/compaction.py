@@ -119,9 +119,9 @@ class Compaction:
         for segment in self._segments:
             if segment.base_offset >= self._dirty_from:
                 for batch in segment.all_batches():
-                    self._note_keys(batch)
+                    self._index_keys(batch)
                     yield batch.size
-        yield from self._note_producers()
+        yield from self._find_last_batches()
         # Then rewrite the segments. Merging them up to segment.bytes avoids many tiny files.
         sources: list[Segment] = []
         kept: list[Batch] = []
@@ -129,7 +129,7 @@ class Compaction:
             left: list[Batch] = []
             for batch in segment.all_batches():
                 yield batch.size
-                compacted = self._compacted(batch)
+                compacted = self._compact_batch(batch)
                 if compacted is not None:
                     left.append(compacted)
             if sources and _size(kept) + _size(left) > self._log.config.segment_bytes:
@@ -142,7 +142,7 @@ class Compaction:
         if sources and self._log.replace(sources, kept):
             self._log.compacted_to = self.end
 
-    def _note_keys(self, batch: Batch) -> None:
+    def _index_keys(self, batch: Batch) -> None:
         # An aborted record must not supersede the committed value of its key.
         if batch.is_control or self._is_aborted(batch):
             return
@@ -150,7 +150,7 @@ class Compaction:
             if key is not None:
                 self._newest[key] = offset
 
-    def _note_producers(self) -> Iterator[int]:
+    def _find_last_batches(self) -> Iterator[int]:
         """Find the last batch of each producer: its sequence number must stay known."""
         for segment in tuple(self._log.segments):
             for batch in segment.all_batches():
@@ -166,15 +166,15 @@ class Compaction:
             batch.producer_id, batch.base_offset
         )
 
-    def _compacted(self, batch: Batch) -> Batch | None:
+    def _compact_batch(self, batch: Batch) -> Batch | None:
         if batch.is_control:
-            return self._compacted_marker(batch)
+            return self._compact_marker(batch)
         if batch.is_transactional:
             self._unended[batch.producer_id] = None
         retention_ms = self._log.config.delete_retention_ms
         compacted = None
         if not self._is_aborted(batch):
-            compacted = compacted_batch(batch, self._newest, self._now_ms, retention_ms)
+            compacted = compact_batch(batch, self._newest, self._now_ms, retention_ms)
         if compacted is not None and compacted.record_count:
             return compacted
         is_last = self._last_of.get(batch.producer_id) == batch.base_offset
@@ -184,7 +184,7 @@ class Compaction:
         # A follower must be able to reach the log end offset, so the last batch stays.
         return compacted or keep_records(batch, (), now_timestamp_ms=self._now_ms)
 
-    def _compacted_marker(self, batch: Batch) -> Batch | None:
+    def _compact_marker(self, batch: Batch) -> Batch | None:
         """Return the compacted control batch; a marker is removed later than its transaction.
 
         A consumer or follower that has read part of the transaction has delete.retention.ms to
@@ -218,7 +218,7 @@ class Compaction:
         return keep_records(batch, (), now_timestamp_ms=self._now_ms)
 
 
-def compacted_batch(
+def compact_batch(
     batch: Batch,
     newest: Mapping[bytes, Offset],
     now_timestamp_ms: int,
@@ -238,7 +238,7 @@ def compacted_batch(
     records = scan_keys(batch)
     horizon_ms = batch.delete_horizon_ms
     expired = horizon_ms is not None and now_timestamp_ms >= horizon_ms
-    kept = [record for record in records if _stays(record, newest, expired)]
+    kept = [record for record in records if _should_retain(record, newest, expired)]
     if not kept:
         return None
     marked = horizon_ms is None and any(is_tombstone for _, _, is_tombstone, _ in kept)
@@ -252,7 +252,7 @@ def compacted_batch(
     )
 
 
-def _stays(record: RecordKey, newest: Mapping[bytes, Offset], expired: bool) -> bool:
+def _should_retain(record: RecordKey, newest: Mapping[bytes, Offset], expired: bool) -> bool:
     key, offset, is_tombstone, _ = record
     if key is None:  # written before the topic was compacted
         return False

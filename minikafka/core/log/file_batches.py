@@ -41,9 +41,9 @@ def framed_batches(
                 framed_bytes += size
                 rest = rest[size:]
         if not framed_bytes:
-            if part_bytes >= left or _size(rest) > left:
+            if part_bytes >= left or _declared_size(rest) > left:
                 return
-            part_bytes = max(_size(rest), 2 * part_bytes)
+            part_bytes = max(_declared_size(rest), 2 * part_bytes)
         position += framed_bytes
 
 
@@ -59,6 +59,6 @@ def checked_batches(
         yield batch
 
 
-def _size(start: memoryview) -> int:
+def _declared_size(start: memoryview) -> int:
     """Return the size that the first bytes of a batch state."""
     return PREFIX_BYTES + int.from_bytes(start[8:PREFIX_BYTES], signed=True)

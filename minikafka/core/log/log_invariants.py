@@ -26,12 +26,12 @@ def check_log(
     """Raise BrokerBug if an invariant of a log does not hold."""
     start = log_start_offset
     end = log_end_offset
-    _demand(
+    _require(
         start <= high_watermark <= end,
         f"log start {start}, high watermark {high_watermark}, log end {end}",
     )
     first = segments[0].base_offset
-    _demand(start >= first, f"log start {start} before its first segment {first}")
+    _require(start >= first, f"log start {start} before its first segment {first}")
     check_segments(segments, end, gaps_below)
     check_epochs(epochs, segments, start, end, gaps_below)
 
@@ -45,7 +45,7 @@ def check_segments(
     for segment in segments:
         if expected < segment.base_offset <= gaps_below:
             expected = segment.base_offset
-        _demand(segment.base_offset == expected, f"segment {segment.name} at {expected}")
+        _require(segment.base_offset == expected, f"segment {segment.name} at {expected}")
         size = 0
         for batch in segment.all_batches():
             size += batch.size
@@ -58,8 +58,8 @@ def check_segments(
                 raise BrokerBug(f"{batch!r} behind epoch {epoch}")
             epoch = batch.leader_epoch
             expected = batch.next_offset
-        _demand(segment.size == size, f"segment {segment.name} of {size} bytes")
-    _demand(expected == log_end_offset, f"batches end at {expected}, log at {log_end_offset}")
+        _require(segment.size == size, f"segment {segment.name} of {size} bytes")
+    _require(expected == log_end_offset, f"batches end at {expected}, log at {log_end_offset}")
 
 
 def check_epochs(
@@ -95,7 +95,7 @@ def check_epochs(
         for entry in epochs.entries
         if entry[1] != log_end_offset and entry[1] >= gaps_below
     ]
-    _demand(entries == expected, f"epochs {epochs.entries}, batches say {expected}")
+    _require(entries == expected, f"epochs {epochs.entries}, batches say {expected}")
 
 
 def check_producers(
@@ -118,17 +118,21 @@ def check_producers(
     known = producers.entries
     for producer_id, entry in known.items():
         gone = producer_id not in said and entry.last_offset >= start
-        _demand(not gone, f"producer {producer_id} is known, and not in the log")
+        _require(not gone, f"producer {producer_id} is known, and not in the log")
     for producer_id, entry in said.items():
         if entry.last_offset >= start:
             have = known.get(producer_id)
-            _demand(have is not None, f"producer {producer_id} is not known")
+            _require(have is not None, f"producer {producer_id} is not known")
             assert have is not None
             wrong = f"producer {producer_id} is known as {have}, batches say {entry}"
-            _demand(_behind(have, entry, start) == _behind(entry, entry, start), wrong)
+            _require(
+                _producer_state_from(have, entry, start)
+                == _producer_state_from(entry, entry, start),
+                wrong,
+            )
     aborted = producers.transactions.aborted
     expected_aborted = anew.transactions.aborted
-    _demand(
+    _require(
         [transaction[:3] for transaction in aborted if transaction.first_offset >= start]
         == [
             transaction[:3]
@@ -139,7 +143,9 @@ def check_producers(
     )
 
 
-def _behind(entry: ProducerEntry, said: ProducerEntry, start: Offset) -> tuple[object, ...]:
+def _producer_state_from(
+    entry: ProducerEntry, said: ProducerEntry, start: Offset
+) -> tuple[object, ...]:
     """Return the producer state to compare, from `start` on; earlier batches may be lost."""
     batches = [kept for kept in entry.batches if kept[2] >= start]
     opened = entry.transaction_start
@@ -152,6 +158,6 @@ def _behind(entry: ProducerEntry, said: ProducerEntry, start: Offset) -> tuple[o
     )
 
 
-def _demand(holds: bool, message: str) -> None:
+def _require(holds: bool, message: str) -> None:
     if not holds:
         raise BrokerBug(message)

@@ -14,7 +14,7 @@ from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.producer_state import ProducerStates
-from minikafka.core.log.recovery import read_log_start, recovered_epochs
+from minikafka.core.log.recovery import read_log_start, recover_epochs
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
@@ -65,8 +65,8 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
         later = [entry for entry in segments.stored_epochs if entry[1] >= read_from]
         known_epochs = [*known_epochs, *later]
     # DIVERGENCE(producer-state): Kafka's snapshots also have producers whose batches are gone.
-    batches = _taken(batches_from(segments, read_from), producers, segments.holes)
-    epochs = recovered_epochs(batches, start, end, known_epochs)
+    batches = _apply_to_producers(batches_from(segments, read_from), producers, segments.holes)
+    epochs = recover_epochs(batches, start, end, known_epochs)
     segments.allow_gaps(min(segments.gaps_below, end), epochs)
     # Compacted records were committed, so they are readable at once.
     watermark = max(start, segments.gaps_below, min(segments.committed_below, end))
@@ -85,7 +85,7 @@ def batches_from(segments: Segments, offset: Offset) -> Iterator[Batch]:
                 yield batch
 
 
-def _taken(
+def _apply_to_producers(
     batches: Iterable[Batch], producers: ProducerStates, holes: Sequence[Hole]
 ) -> Iterator[Batch]:
     """Yield the batches, after updating the producers with each."""

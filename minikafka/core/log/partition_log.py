@@ -144,7 +144,7 @@ class PartitionLog(RepairableLog):
         self._storage_append = storage.append
         self.epochs = EpochCache()
         self.producers = ProducerStates()
-        self.compacted_to = self.unverified_below = self._unsure_below = 0
+        self.compacted_to = self.unverified_below = self._producers_incomplete_below = 0
         self.awaits_copy = False
         self.config = config
         saved = saved_log(storage, name, topic_id)
@@ -154,10 +154,10 @@ class PartitionLog(RepairableLog):
             )
             self._open()
         else:
-            self._continue(saved)
+            self._adopt_saved_state(saved)
         self.awaits_copy = bool(self.holes)
         self._end_at_start = self.log_end_offset
-        self._schedule_point()
+        self._schedule_recovery_point()
         self.configure(config)
         if observer is not None:
             observer.opened(self)
@@ -249,7 +249,7 @@ class PartitionLog(RepairableLog):
         for batch in batches:
             base_offset = batch.base_offset
             if base_offset != self.log_end_offset:
-                self._leave_gap(batch, min(committed_below, batches[-1].base_offset))
+                self._accept_gap(batch, min(committed_below, batches[-1].base_offset))
             segment = self._segments.active
             if (
                 segment.size + batch.size > self._segment_bytes
@@ -332,7 +332,7 @@ class PartitionLog(RepairableLog):
         if offset >= old_end:
             self.epochs.truncate_from_end(offset)  # an epoch without batches (KAFKA-10706)
         else:
-            self._despite_damage(lambda: self._prepare_truncation(offset))
+            self._retry_after_repair(lambda: self._prepare_truncation(offset))
             self._set_aside(offset)
             self.log_end_offset = end = self._segments.truncate_to(offset)
             self.unverified_below = min(self.unverified_below, end)
@@ -345,12 +345,13 @@ class PartitionLog(RepairableLog):
             if self.log_start_offset > end:
                 self.log_start_offset = end
                 self._save_log_start()
-            self._despite_damage(lambda: self._truncate_producers(end))
+            self._retry_after_repair(lambda: self._truncate_producers(end))
             if self.holes:
-                self._unsure_below = max(self._unsure_below, 1)  # it has read placeholders
+                # The producer state was rebuilt from batches that include placeholders.
+                self._producers_incomplete_below = max(self._producers_incomplete_below, 1)
                 self._clip_holes()
-                self._replay()
-            self._schedule_point()
+                self._rebuild_state()
+            self._schedule_recovery_point()
         if self._observer is not None:
             self._observer.truncated(self, old_end)
 
@@ -394,14 +395,14 @@ class PartitionLog(RepairableLog):
     def _restart(self, new_start: Offset) -> None:
         self._segments.restart_at(new_start)
         self._active_since_ms = self._wall_ms()
-        self._schedule_point()
+        self._schedule_recovery_point()
         self.epochs.clear()
         self.producers.clear()
         self.log_start_offset = self.high_watermark = self.log_end_offset = new_start
         self.durable_end_offset = self.compacted_to = new_start
         self._segments.allow_gaps(0, self.epochs)
         self._save_log_start()
-        self.unverified_below = self._unsure_below = 0
+        self.unverified_below = self._producers_incomplete_below = 0
         self._clip_holes()
 
     def roll(self) -> None:
@@ -412,7 +413,7 @@ class PartitionLog(RepairableLog):
             self.save_point()
             self._segments.add(self.log_end_offset)
             self._active_since_ms = self._wall_ms()
-            self._schedule_point()
+            self._schedule_recovery_point()
             self._drop_below_start()
 
     def replace(self, sources: Sequence[Segment], batches: Sequence[Batch]) -> bool:
@@ -455,11 +456,14 @@ class PartitionLog(RepairableLog):
         No effect if that saves little, or if the log is in memory.
         """
         # A recovery point does not have the transactions whose markers are not committed yet.
-        is_complete = not self.producers.transactions.unreplicated and not self._unsure_below
+        is_complete = (
+            not self.producers.transactions.unreplicated
+            and not self._producers_incomplete_below
+        )
         if is_complete and self._segments.is_point_due:
             self.flush()
             self._segments.save_point(self.epochs, self.producers)
-        self._schedule_point()
+        self._schedule_recovery_point()
 
     def delete(self) -> None:
         """Delete all files, when the replica leaves this broker; do not use the log afterwards."""
@@ -483,12 +487,12 @@ class PartitionLog(RepairableLog):
         """Run `ProducerStates.validate`, unless the producer's last batch may be in a hole."""
         if self.awaits_copy:
             entry = self.producers.entries.get(batch.producer_id)
-            if (0 if entry is None else entry.last_offset) < self._unsure_below:
+            if (0 if entry is None else entry.last_offset) < self._producers_incomplete_below:
                 message = f"{self.name} is damaged, and waits for a copy from another replica"
                 raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR, message)
         return self.producers.validate(batch, origin)
 
-    def _continue(self, saved: SavedLog) -> None:
+    def _adopt_saved_state(self, saved: SavedLog) -> None:
         """Adopt the state of the log that the files were copied from."""
         _, self._segments, opened, self.durable_end_offset, self.compacted_to = saved
         self.log_start_offset, self.log_end_offset, self.high_watermark = opened[:3]
@@ -551,14 +555,14 @@ class PartitionLog(RepairableLog):
         if leader_epoch != NO_LEADER_EPOCH:
             self.epochs.assign(leader_epoch, start_offset)
 
-    def _leave_gap(self, batch: Batch, committed_below: Offset) -> None:
+    def _accept_gap(self, batch: Batch, committed_below: Offset) -> None:
         """Accept a batch beyond the log end if compaction may have left the gap before it."""
         if not self.log_end_offset < batch.base_offset <= committed_below:
-            self._begin_inside(batch)
+            self._start_inside_batch(batch)
         elif batch.base_offset > self.gaps_below:
             self._segments.allow_gaps(committed_below, self.epochs)
 
-    def _begin_inside(self, batch: Batch) -> None:
+    def _start_inside_batch(self, batch: Batch) -> None:
         """Let an empty log start inside `batch`, at its current end offset."""
         end = self.log_end_offset
         if self.log_start_offset != end or not batch.base_offset < end <= batch.last_offset:

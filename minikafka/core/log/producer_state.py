@@ -237,7 +237,7 @@ class Verification:
         self.has_own_epochs = has_own_epochs
         self.timestamp_ms = timestamp_ms
 
-    def arrived(self, batch: Batch) -> None:
+    def record_arrival(self, batch: Batch) -> None:
         """Record another batch that arrived before any was appended."""
         if batch.producer_epoch > self.producer_epoch:
             self.producer_epoch = batch.producer_epoch
@@ -255,7 +255,7 @@ class Verification:
         if self.has_own_epochs and (entry is None or not entry.batches):
             expected = 0
         if batch.base_sequence > expected:
-            raise _out_of_order(batch, expected)
+            raise _out_of_order_error(batch, expected)
 
 
 class ProducerStates:
@@ -290,7 +290,7 @@ class ProducerStates:
         """Record the arrival of a batch whose transaction must be verified (KIP-890)."""
         known = self.verifications.get(batch.producer_id)
         if known is not None:
-            known.arrived(batch)
+            known.record_arrival(batch)
             return
         self.verifications[batch.producer_id] = Verification(
             batch.producer_epoch,
@@ -326,7 +326,7 @@ class ProducerStates:
             if duplicate is not None:
                 return duplicate
         if batch.producer_epoch < entry.producer_epoch:
-            message = f"{_who(batch)} is fenced by epoch {entry.producer_epoch}"
+            message = f"{_describe_producer(batch)} is fenced by epoch {entry.producer_epoch}"
             raise RecordsRefused(ErrorCode.INVALID_PRODUCER_EPOCH, message)
         if batch.attributes & CONTROL_BIT:
             _check_coordinator(batch, entry)
@@ -334,7 +334,10 @@ class ProducerStates:
         if origin is AppendOrigin.CLIENT:
             _check_sequence(batch, entry)
         if entry.transaction_start is not None and not batch.attributes & TRANSACTIONAL_BIT:
-            message = f"{_who(batch)} has an open transaction: the batch must be part of it"
+            message = (
+                f"{_describe_producer(batch)} has an open transaction: "
+                "the batch must be part of it"
+            )
             raise RecordsRefused(ErrorCode.INVALID_TXN_STATE, message)
         return None
 
@@ -353,7 +356,7 @@ class ProducerStates:
     def take(self, batch: Batch) -> None:
         """Update the state with an appended batch that has a producer id."""
         if batch.attributes & CONTROL_BIT:
-            self._take_marker(batch)
+            self._apply_marker(batch)
             return
         entry = self.entries.get(batch.producer_id)
         if entry is None:
@@ -374,7 +377,7 @@ class ProducerStates:
             self.transactions.begin(offset)
             self.verifications.pop(batch.producer_id, None)
 
-    def _take_marker(self, batch: Batch) -> None:
+    def _apply_marker(self, batch: Batch) -> None:
         marker = decode_marker(batch)
         if marker is None:
             return
@@ -467,7 +470,7 @@ def _check_coordinator(batch: Batch, entry: ProducerEntry) -> None:
     marker = decode_marker(batch)
     if marker is not None and marker.coordinator_epoch < entry.coordinator_epoch:
         message = (
-            f"coordinator epoch {marker.coordinator_epoch} for {_who(batch)}"
+            f"coordinator epoch {marker.coordinator_epoch} for {_describe_producer(batch)}"
             f" is older than {entry.coordinator_epoch}"
         )
         raise RecordsRefused(ErrorCode.TRANSACTION_COORDINATOR_FENCED, message)
@@ -487,15 +490,16 @@ def _check_sequence(batch: Batch, entry: ProducerEntry) -> None:
         if sequence > expected and entry.last_offset == entry.restored_offset:
             return
     if sequence != expected:
-        raise _out_of_order(batch, expected)
+        raise _out_of_order_error(batch, expected)
 
 
-def _out_of_order(batch: Batch, expected: int) -> RecordsRefused:
+def _out_of_order_error(batch: Batch, expected: int) -> RecordsRefused:
     message = (
-        f"sequence {batch.base_sequence} of {_who(batch)} is out of order: expected {expected}"
+        f"sequence {batch.base_sequence} of {_describe_producer(batch)} is out of order: "
+        f"expected {expected}"
     )
     return RecordsRefused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message)
 
 
-def _who(batch: Batch) -> str:
+def _describe_producer(batch: Batch) -> str:
     return f"producer {batch.producer_id} in epoch {batch.producer_epoch}"

@@ -119,7 +119,7 @@ class ReadableLog:
         """
         for hole in self._segments.holes:
             if hole.start <= offset < hole.end:
-                raise _unreadable(hole)
+                raise _unreadable_error(hole)
             if offset < hole.start < end_offset:
                 return self._read_up_to(hole, offset, max_bytes, at_least_one)
         segment = self._segments.active
@@ -132,7 +132,7 @@ class ReadableLog:
     ) -> Slice:
         records = self._segments.read(offset, max_bytes, hole.start, at_least_one)
         if at_least_one and not records.batches:
-            raise _unreadable(hole)  # compaction has removed the batches before the hole
+            raise _unreadable_error(hole)  # compaction has removed the batches before the hole
         return records
 
     def end_of_segment(self, offset: Offset) -> Offset:
@@ -154,7 +154,7 @@ class ReadableLog:
         holes = self._segments.holes
         for batch in batches_from(self._segments, self.log_start_offset):
             if holes and batch.last_offset >= holes[0].start:
-                raise _unreadable(holes[0])
+                raise _unreadable_error(holes[0])
             yield batch
 
     def all_bytes(self) -> bytes:
@@ -181,5 +181,5 @@ class ReadableLog:
         )
 
 
-def _unreadable(hole: Hole) -> DamagedRecords:
+def _unreadable_error(hole: Hole) -> DamagedRecords:
     return DamagedRecords(hole.files[0], 0, f"stands for the {hole}, which are unreadable")

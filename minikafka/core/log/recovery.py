@@ -119,7 +119,7 @@ def _is_followed(storage: Storage, name: str, position: int) -> bool:
     return next(checked_batches(storage, name, after), None) is not None
 
 
-def recovered_epochs(
+def recover_epochs(
     batches: Iterable[Batch], log_start_offset: Offset, end_offset: Offset, stored: _Epochs
 ) -> EpochCache:
     """Return the epochs of a log: those stored by compaction, and those of its batches."""
@@ -183,7 +183,7 @@ def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     name = f"{log_name}/{_COMPACTED_FILE}"
     text = read_checkpoint(storage, name)
     if text is not None:
-        return _compacted(text, name)
+        return _parse_compacted(text, name)
     # Release 0.1.0 gave this file the name of Kafka's file with all epochs, which begins with
     # its version, 0.
     old = f"{log_name}/{_COMPACTED_FILE_OF_0_1}"
@@ -191,14 +191,14 @@ def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     if text is None or text.split("\n", 1)[0] == "0":
         return 0, ()
     try:
-        checkpoint = _compacted(text, old)
+        checkpoint = _parse_compacted(text, old)
     except DamagedFile:
         return 0, ()  # Kafka's file with a damaged version: the start reads the whole log
     storage.rename(old, name)
     return checkpoint
 
 
-def _compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
+def _parse_compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
     try:
         gaps_below, *numbers = map(int, text.split())
         return gaps_below, list(zip(numbers[::2], numbers[1::2], strict=True))

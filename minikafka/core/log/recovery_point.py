@@ -68,7 +68,7 @@ def snapshot_entries(producers: ProducerStates) -> Iterator[SnapshotProducer]:
         )
 
 
-def restored_producers(
+def restore_producers(
     entries: Iterable[SnapshotProducer], aborted: Iterable[AbortedTransaction]
 ) -> ProducerStates:
     """Return the producers of a snapshot.
@@ -81,7 +81,7 @@ def restored_producers(
         by_producer.setdefault(snapshot_entry.producer_id, []).append(snapshot_entry)
     states = ProducerStates()
     for producer_id, parts in by_producer.items():
-        states.entries[producer_id] = _restored(parts)
+        states.entries[producer_id] = _restore_producer(parts)
     starts = [entry.transaction_start for entry in states.entries.values()]
     for start in sorted(offset for offset in starts if offset is not None):
         states.transactions.begin(start)
@@ -89,7 +89,7 @@ def restored_producers(
     return states
 
 
-def _restored(parts: list[SnapshotProducer]) -> ProducerEntry:
+def _restore_producer(parts: list[SnapshotProducer]) -> ProducerEntry:
     last = parts[-1]
     entry = ProducerEntry()
     entry.producer_epoch = last.producer_epoch
@@ -178,7 +178,7 @@ def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> 
     return RecoveryPoint(
         offset,
         [(epoch, start) for epoch, start in epochs if start < offset],
-        restored_producers(entries, aborted),
+        restore_producers(entries, aborted),
     )
 
 

@@ -46,7 +46,7 @@ class RepairableLog(ReadableLog):
 
     __slots__ = (
         "_point_due",
-        "_unsure_below",
+        "_producers_incomplete_below",
         "awaits_copy",
         "compacted_to",
         "config",
@@ -61,15 +61,16 @@ class RepairableLog(ReadableLog):
     compacted_to: Offset  # exclusive end of the last compaction since the broker started
     unverified_below: Offset  # the files below it were not read since the broker started
     awaits_copy: bool  # the log has a hole, and another replica may have the records
-    _unsure_below: Offset  # the producer state lacks the batches of holes up to this offset
+    # The producer state lacks the batches of holes up to this offset.
+    _producers_incomplete_below: Offset
 
-    def mend(self, segment: Segment) -> None:
+    def repair_segment(self, segment: Segment) -> None:
         """Read a segment's whole file again: damage becomes a hole, and the indexes are rebuilt.
 
         No effect if the segment has left the log.
         """
         if segment in self._segments.items:
-            self._mend(segment, segment.next_offset)
+            self._repair_file(segment, segment.next_offset)
 
     def fill(self, hole: Hole, batches: Iterable[Batch], first: Offset, after: Offset) -> None:
         """Replace the start of a hole by the batches of another replica.
@@ -93,8 +94,8 @@ class RepairableLog(ReadableLog):
             self._segments.save_indexes(0, self.producers)
         close_holes(self.storage, self.name, hole.start, after)
         self.compacted_to = 0  # the copy may have records that this log had removed
-        self._note_holes()
-        self._replay()
+        self._reload_holes()
+        self._rebuild_state()
 
     def _lower_guessed_epochs(self, end: Offset, epoch: LeaderEpoch) -> None:
         """Give the holes before an offset at most the epoch that a copy has at that offset."""
@@ -109,7 +110,7 @@ class RepairableLog(ReadableLog):
         """Accept gaps below an offset, because another replica has compacted its log so far."""
         self._segments.allow_gaps(max(self.gaps_below, offset), self.epochs)
 
-    def _mend(self, segment: Segment, end: Offset) -> None:
+    def _repair_file(self, segment: Segment, end: Offset) -> None:
         from minikafka.core.log.damage.damage_scan import KnownFile
         from minikafka.core.log.damage.mending import set_damage_aside
 
@@ -127,7 +128,7 @@ class RepairableLog(ReadableLog):
                 "%s.index or .timeindex does not match the log, and is rebuilt", stem
             )
         self._reload(segment, base)
-        self._note_holes()
+        self._reload_holes()
 
     def _splice(self, hole: Hole, batches: Iterable[Batch], first: Offset) -> None:
         from minikafka.core.log.damage.mending import Splice, splice
@@ -142,16 +143,16 @@ class RepairableLog(ReadableLog):
         self._reload(segment, base, end)
 
     def _reload(self, segment: Segment, base_offset: Offset, end: Offset | None = None) -> None:
-        """Read a segment from its file; if it ends before `end`, mend it."""
+        """Read a segment from its file; if it ends before `end`, repair it."""
         index = self._segments.index_of(segment.base_offset)
         segment = self._segments.reload(index, base_offset)
         if end is not None and segment.size < self.storage.size(segment.name):
-            self._mend(segment, end)
+            self._repair_file(segment, end)
         self._segments.active.limit_age(self.config.max_segment_ms)
-        self._schedule_point()
+        self._schedule_recovery_point()
 
-    def _despite_damage(self, action: Callable[[], T]) -> T:
-        """Run an action that reads files; mend each damaged file, and run the action again."""
+    def _retry_after_repair(self, action: Callable[[], T]) -> T:
+        """Run an action that reads files; repair each damaged file, and run the action again."""
         for _ in range(len(self._segments)):
             try:
                 return action()
@@ -159,7 +160,7 @@ class RepairableLog(ReadableLog):
                 [segment] = [
                     candidate for candidate in self._segments if candidate.name == damage.name
                 ]
-                self.mend(segment)
+                self.repair_segment(segment)
         return action()
 
     def _prepare_truncation(self, offset: Offset) -> None:
@@ -176,10 +177,10 @@ class RepairableLog(ReadableLog):
     def _close_filled_holes(self) -> None:
         """Close the holes whose records are in the files again."""
         for hole in self.holes:
-            if self._despite_damage(partial(self._has_records, hole)):
+            if self._retry_after_repair(partial(self._has_records, hole)):
                 close_holes(self.storage, self.name, hole.start, hole.end)
-                self._note_holes()
-                self._replay()
+                self._reload_holes()
+                self._rebuild_state()
 
     def _has_records(self, hole: Hole) -> bool:
         """Return True if a hole is filled: a crash has ended a repair, or a user has made one."""
@@ -187,20 +188,20 @@ class RepairableLog(ReadableLog):
         inside = takewhile(lambda batch: batch.base_offset < hole.end, batches)
         return not any(map(is_placeholder, inside))
 
-    def _note_holes(self) -> None:
+    def _reload_holes(self) -> None:
         self._segments.holes = read_holes(self.storage, self.name)
         self.awaits_copy = self.awaits_copy and bool(self.holes)
 
     def _clip_holes(self) -> None:
         if holes := self.holes:
             clip_holes(self.storage, self.name, self.log_start_offset, self.log_end_offset)
-            self._note_holes()
+            self._reload_holes()
             if self.holes != holes:
-                self._replay()
+                self._rebuild_state()
 
-    def _replay(self) -> None:
+    def _rebuild_state(self) -> None:
         """Read the epochs and the producers again, if they were read from a log with holes."""
-        if not self._unsure_below:
+        if not self._producers_incomplete_below:
             return
         opened = self._read_state()
         assert not isinstance(opened, int), "an open log has segments"
@@ -221,12 +222,12 @@ class RepairableLog(ReadableLog):
             has_point = False  # each read changes the producers of its point
             return open_log(self.storage, self.name, segments)
 
-        opened = self._despite_damage(read)
+        opened = self._retry_after_repair(read)
         read_from = 0 if segments.point is None else segments.point.offset
         ends = [hole.end for hole in self.holes if hole.end > read_from]
-        self._unsure_below = max(ends, default=0)
+        self._producers_incomplete_below = max(ends, default=0)
         return opened
 
-    def _schedule_point(self) -> None:
+    def _schedule_recovery_point(self) -> None:
         """Compute the size of the active segment at which the next recovery point is due."""
         self._point_due = self._segments.active.size + self._segments.bytes_to_next_point

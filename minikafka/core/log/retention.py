@@ -26,7 +26,9 @@ def apply_retention(
             at an offset. Only `cluster.clock.advance` causes a lead.
     """
     segments = log.segments
-    count = retained_from(segments, log.config, log.high_watermark, now_timestamp_ms, lead_ms)
+    count = count_deletable_segments(
+        segments, log.config, log.high_watermark, now_timestamp_ms, lead_ms
+    )
     if count == len(segments):
         # The active segment can be deleted only after an empty one has taken its place.
         log.advance_log_start(log.log_end_offset)
@@ -36,7 +38,7 @@ def apply_retention(
     return log.log_start_offset
 
 
-def retained_from(
+def count_deletable_segments(
     segments: Sequence[Segment],
     config: LogConfig,
     high_watermark: Offset,

@@ -82,16 +82,16 @@ class SegmentIndex:
             relative = last_offset - self._base_offset
             if max(relative, position) <= _RELATIVE_MAX:
                 self.offsets += OFFSET_ENTRY.pack(relative, position)
-                self.note_latest()
+                self.index_max_timestamp()
             self._since_entry = 0
         self._since_entry += size
 
-    def note_latest(self) -> None:
+    def index_max_timestamp(self) -> None:
         """Add the largest timestamp to the time index, unless the index has it.
 
         Kafka does so when a segment closes.
         """
-        if self.latest_ms > (self._time(-1)[0] if self.times else NO_TIMESTAMP):
+        if self.latest_ms > (self._time_entry(-1)[0] if self.times else NO_TIMESTAMP):
             relative = min(self._latest_offset - self._base_offset, _RELATIVE_MAX)
             self.times += TIME_ENTRY.pack(self.latest_ms, relative)
 
@@ -100,7 +100,10 @@ class SegmentIndex:
         entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
         relative = offset - self._base_offset
         index = (
-            bisect_right(entry_numbers, relative, key=lambda number: self._place(number)[0]) - 1
+            bisect_right(
+                entry_numbers, relative, key=lambda number: self._offset_entry(number)[0]
+            )
+            - 1
         )
         return self._entry(index) if index >= 0 else None
 
@@ -112,42 +115,48 @@ class SegmentIndex:
         """
         entry_numbers = range(len(self.times) // TIME_ENTRY.size)
         index = (
-            bisect_right(entry_numbers, timestamp_ms, key=lambda number: self._time(number)[0])
+            bisect_right(
+                entry_numbers, timestamp_ms, key=lambda number: self._time_entry(number)[0]
+            )
             - 1
         )
-        return self._base_offset + self._time(index)[1] if index >= 0 else None
+        return self._base_offset + self._time_entry(index)[1] if index >= 0 else None
 
     def cut(self, position: int) -> IndexEntry | None:
         """Remove the entries of batches from `position` on; return the last one that is left."""
         entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
-        count = bisect_left(entry_numbers, position, key=lambda number: self._place(number)[1])
+        count = bisect_left(
+            entry_numbers, position, key=lambda number: self._offset_entry(number)[1]
+        )
         del self.offsets[count * OFFSET_ENTRY.size :]
-        last = self._place(-1)[0] if count else -1
+        last = self._offset_entry(-1)[0] if count else -1
         entry_numbers = range(len(self.times) // TIME_ENTRY.size)
-        times = bisect_right(entry_numbers, last, key=lambda number: self._time(number)[1])
+        times = bisect_right(
+            entry_numbers, last, key=lambda number: self._time_entry(number)[1]
+        )
         del self.times[times * TIME_ENTRY.size :]
         self.latest_ms = NO_TIMESTAMP
         self._latest_offset = -1
         if times:
-            self.latest_ms, relative = self._time(-1)
+            self.latest_ms, relative = self._time_entry(-1)
             self._latest_offset = self._base_offset + relative
         self._since_entry = 0
         return self._entry(-1) if count else None
 
-    def _place(self, index: int) -> tuple[int, int]:
+    def _offset_entry(self, index: int) -> tuple[int, int]:
         """Return relative offset and position of an entry."""
         at = index * OFFSET_ENTRY.size % len(self.offsets)
         entry: tuple[int, int] = OFFSET_ENTRY.unpack_from(self.offsets, at)
         return entry
 
-    def _time(self, index: int) -> tuple[int, int]:
+    def _time_entry(self, index: int) -> tuple[int, int]:
         """Return timestamp and relative offset of an entry."""
         at = index * TIME_ENTRY.size % len(self.times)
         entry: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
         return entry
 
     def _entry(self, index: int) -> IndexEntry:
-        relative, position = self._place(index)
+        relative, position = self._offset_entry(index)
         return IndexEntry(self._base_offset + relative, position)
 
 
@@ -160,33 +169,33 @@ class IndexCheck:
 
     def __init__(self, base_offset: Offset, index: SegmentIndex) -> None:
         self._base_offset = base_offset
-        self._places = OFFSET_ENTRY.iter_unpack(bytes(index.offsets))
-        self._times = TIME_ENTRY.iter_unpack(bytes(index.times))
-        self._place = next(self._places, None)
-        self._time = next(self._times, None)
+        self._offset_entries = OFFSET_ENTRY.iter_unpack(bytes(index.offsets))
+        self._time_entries = TIME_ENTRY.iter_unpack(bytes(index.times))
+        self._offset_entry = next(self._offset_entries, None)
+        self._time_entry = next(self._time_entries, None)
         self._position = 0
         self.latest_ms = NO_TIMESTAMP
 
     @property
     def is_finished(self) -> bool:
         """True if each entry has had its batch."""
-        return self._place is None and self._time is None
+        return self._offset_entry is None and self._time_entry is None
 
     def accepts(self, batch: Batch) -> bool:
         """Take the next batch; return False if an entry contradicts it."""
         relative = batch.last_offset - self._base_offset
-        if self._place is not None and self._place[0] <= relative:
-            if self._place != (relative, self._position):
+        if self._offset_entry is not None and self._offset_entry[0] <= relative:
+            if self._offset_entry != (relative, self._position):
                 return False
-            self._place = next(self._places, None)
+            self._offset_entry = next(self._offset_entries, None)
         self._position += batch.size
         is_latest = batch.record_count > 0 and batch.max_timestamp_ms > self.latest_ms
         if is_latest:
             self.latest_ms = batch.max_timestamp_ms
-        if self._time is not None and self._time[1] <= relative:
-            if not is_latest or self._time != (self.latest_ms, relative):
+        if self._time_entry is not None and self._time_entry[1] <= relative:
+            if not is_latest or self._time_entry != (self.latest_ms, relative):
                 return False
-            self._time = next(self._times, None)
+            self._time_entry = next(self._time_entries, None)
         return True
 
 

@@ -89,7 +89,7 @@ class Segments:
 
     def _load(self) -> None:
         self.items, self.lost = load_segments(
-            self._storage, self._log_name, self.gaps_below, self._reopened_segment
+            self._storage, self._log_name, self.gaps_below, self._reopen_segment
         )
         self._base_offsets = [segment.base_offset for segment in self.items]
         if self.items:
@@ -127,7 +127,7 @@ class Segments:
                 return segment.last_header
         return None
 
-    def _reopened_segment(self, base_offset: Offset) -> Segment:
+    def _reopen_segment(self, base_offset: Offset) -> Segment:
         """Return a segment with the batches below the recovery point."""
         return self._new_segment(base_offset)
 
@@ -206,7 +206,8 @@ class Segments:
 
         Later files are moved, so the caller must remove these batches from the log next.
         """
-        self._forget_points(offset)  # first: a point beyond a log's end is a sign of damage
+        # This comes first, because a point beyond a log's end is a sign of damage.
+        self._delete_points_beyond_end(offset)
         first, *later = self.items[self.index_of(offset) :]
         position = first.position_of(max(offset, first.base_offset))
         parts = [*((segment.name, None) for segment in reversed(later)), (first.name, position)]
@@ -218,18 +219,18 @@ class Segments:
         The first segment stays, even if it becomes empty.
         """
         index = self.index_of(offset)
-        self._forget_points(offset)
+        self._delete_points_beyond_end(offset)
         # Delete from the end, so that a crash in between leaves a log without a gap.
         while len(self.items) > index + 1:
             self._delete(self.items.pop())
             self._base_offsets.pop()
         self.active = active = self.items[-1]
         active.truncate_to(offset)
-        self._forget_points(active.next_offset)
+        self._delete_points_beyond_end(active.next_offset)
         self._storage.truncate(active.name, active.size)
         return active.next_offset
 
-    def _forget_points(self, end_offset: Offset) -> None:
+    def _delete_points_beyond_end(self, end_offset: Offset) -> None:
         """Delete the recovery points that are beyond the end of the log."""
 
     def drop_first(self, count: int) -> None:

@@ -68,7 +68,7 @@ def write_aborted(
     if data != file_content(storage, name):
         write_checkpoint(storage, name, data)
     stored = _checksums(storage, log_name)
-    wanted = {each: stored[each] for each in base_offsets if each in stored} if stored else {}
+    wanted = {base: stored[base] for base in base_offsets if base in stored} if stored else {}
     if (checksum := _checksum(data)) is None:
         wanted.pop(base_offset, None)
     else:

@@ -93,7 +93,7 @@ class StoredLogs:
     ) -> bool:
         """Load one log; return False if it may have lost offsets."""
         from minikafka.core.log.checking.mended_start import (
-            MendedStart,  # a new broker has no logs
+            StartupRepair,  # a new broker has no logs
         )
 
         topic_id = None if known is None else known.topic_id
@@ -103,12 +103,12 @@ class StoredLogs:
                 # Perhaps a user's copy, which stays unless a partition needs its name.
                 return True
             set_directory_aside(storage, name, self._now_ms)
-        start = MendedStart(storage, name, memory, known)
+        start = StartupRepair(storage, name, memory, known)
         segments = self._segments[name] = start.segments
         self._topic_ids[name] = topic_id if is_labelled else claimed_by(storage, name)
         if known is not None:
             segments.committed_below = known.high_watermark
-        changed = _change(known, segments, is_mended=start.is_mended)
+        changed = _describe_change(known, segments, is_mended=start.is_mended)
         if changed:
             mark_missing_records(storage, name, changed)
         if changed and not segments.lost:
@@ -141,7 +141,7 @@ class StoredLogs:
         lost = segments.lost[0] if segments.lost else None
         if lost is not None and (known is not None or not lost.is_torn):
             raise DamagedFile(lost.file, f"is damaged at byte {lost.position}", METADATA_FIX)
-        changed = _change(known, segments)
+        changed = _describe_change(known, segments)
         if changed:
             raise DamagedFile(_METADATA_LOG, changed, METADATA_FIX)
         has_snapshot = any(
@@ -156,7 +156,9 @@ class StoredLogs:
         self._segments[_METADATA_LOG] = segments
 
 
-def _change(known: LogExtent | None, segments: Segments, *, is_mended: bool = False) -> str:
+def _describe_change(
+    known: LogExtent | None, segments: Segments, *, is_mended: bool = False
+) -> str:
     """Describe how a log has changed since the last clean shutdown; "" if it has not.
 
     Args:

@@ -31,7 +31,7 @@ _HEADERS_BYTES = 8192
 _INDEXES = (".index", ".timeindex")
 
 
-class _Place(NamedTuple):
+class _Location(NamedTuple):
     """The file position of a batch, and the end offset of the previous batch."""
 
     position: int
@@ -155,14 +155,14 @@ class StoredSegment(Segment):
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
         if offset >= self._start_offset or not self._start:
             return super().header_of(offset)
-        return next(self._headers(self._place_of(offset).position, self.size))[1]
+        return next(self._headers(self._locate(offset).position, self.size))[1]
 
     def position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
             return super().position_of(offset)
         try:
-            return self._place_of(offset).position
+            return self._locate(offset).position
         except DamagedRecords as damage:
             return damage.position
 
@@ -208,7 +208,7 @@ class StoredSegment(Segment):
     def check_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
         for boundary in (offset - 1, offset):
-            self._place_of(boundary, self.size)
+            self._locate(boundary, self.size)
 
     def truncate_to(self, offset: Offset) -> None:
         """Remove the batches that reach `offset` or follow it. Call `check_truncation` first."""
@@ -217,20 +217,20 @@ class StoredSegment(Segment):
             removed = self.batches[index:]
             self._memory.forget(len(removed), sum(batch.size for batch in removed))
             self.truncate(index)
-            self._index_end()
+            self._reindex_tail()
             return
         self._drop_all()
-        self._keep(self._place_of(offset).position)
+        self._reset_to_size(self._locate(offset).position)
         self._epochs_below = min(self._epochs_below, self.next_offset)
 
     def _drop_all(self) -> None:
         if self.batches:
             self.drop(len(self.batches))
 
-    def _keep(self, size: int) -> None:
+    def _reset_to_size(self, size: int) -> None:
         """Set the segment to the first `size` bytes of the file, with no batch in memory."""
         self.size = self._start = size
-        self._last_header = self._index_end()
+        self._last_header = self._reindex_tail()
         self._start_offset = (
             self.base_offset if self._last_header is None else self._last_header.next_offset
         )
@@ -242,7 +242,7 @@ class StoredSegment(Segment):
     @property
     def files(self) -> tuple[str, ...]:
         """The names of the files of this segment; the log itself is the last one."""
-        return tuple(self._sibling(suffix) for suffix in (*_INDEXES, ".txnindex", ".log"))
+        return tuple(self._sibling_file(suffix) for suffix in (*_INDEXES, ".txnindex", ".log"))
 
     def save_indexes(self, *, is_closed: bool) -> None:
         """Write both indexes durably.
@@ -252,10 +252,10 @@ class StoredSegment(Segment):
         """
         index = self._index
         if is_closed:
-            index.note_latest()
+            index.index_max_timestamp()
         contents = index.offsets, index.times
         for suffix, data, known in zip(_INDEXES, contents, self._saved, strict=True):
-            self._write_rest(self._sibling(suffix), data, known)
+            self._write_rest(self._sibling_file(suffix), data, known)
         self._saved = len(index.offsets), len(index.times)
 
     def reopen(self, end_offset: Offset, epochs: EpochCache) -> None:
@@ -263,18 +263,18 @@ class StoredSegment(Segment):
 
         Do nothing if the indexes are missing, or do not fit. The file must be read then.
         """
-        offsets, times = (self._content(self._sibling(suffix)) for suffix in _INDEXES)
+        offsets, times = (self._content(self._sibling_file(suffix)) for suffix in _INDEXES)
         if not offsets:
             return
         interval_bytes = self._memory.index_interval_bytes
         self._index = SegmentIndex(self.base_offset, interval_bytes, offsets, times)
         self._saved = len(self._index.offsets), len(self._index.times)
         try:
-            self._keep(self._position_of_end(end_offset))
+            self._reset_to_size(self._position_of_end(end_offset))
         except DamagedRecords:
             self._index = SegmentIndex(self.base_offset, interval_bytes)
             self._saved = (0, 0)
-            self._keep(0)
+            self._reset_to_size(0)
         self._epochs = epochs
         self._epochs_below = self.next_offset
 
@@ -282,7 +282,7 @@ class StoredSegment(Segment):
         """Return a check of the present indexes against the present batches."""
         return IndexCheck(self.base_offset, self._index)
 
-    def _sibling(self, suffix: str) -> str:
+    def _sibling_file(self, suffix: str) -> str:
         return self.name.removesuffix(".log") + suffix
 
     def _content(self, name: str) -> bytes:
@@ -302,7 +302,7 @@ class StoredSegment(Segment):
 
     def _stored_from(self, offset: Offset, max_bytes: int = _PART_BYTES) -> Iterator[Batch]:
         """Yield the batches that are only in the file, from the one that contains `offset` on."""
-        position, expected = self._place_of(offset)
+        position, expected = self._locate(offset)
         end = self._start
         part_bytes = min(max(max_bytes, HEADER_BYTES), _PART_BYTES)
         for batch in framed_batches(self._storage, self.name, position, end, part_bytes):
@@ -321,7 +321,7 @@ class StoredSegment(Segment):
         if position < end:
             raise DamagedRecords(self.name, position)
 
-    def _place_of(self, offset: Offset, end: int | None = None) -> _Place:
+    def _locate(self, offset: Offset, end: int | None = None) -> _Location:
         """Return the location of the first batch that ends at or after `offset`.
 
         Args:
@@ -337,9 +337,9 @@ class StoredSegment(Segment):
                 expected = header.base_offset
             self._check_follows(header, expected, position)
             if header.last_offset >= offset:
-                return _Place(position, expected)
+                return _Location(position, expected)
             expected = header.next_offset
-        return _Place(self._start, self._start_offset)
+        return _Location(self._start, self._start_offset)
 
     def _position_of_end(self, end_offset: Offset) -> int:
         """Return the file position after the batches that end at or before `end_offset`."""
@@ -385,7 +385,7 @@ class StoredSegment(Segment):
         if not follows or not first <= batch.last_offset < self.next_offset:
             raise DamagedRecords(self.name, position)
 
-    def _index_end(self) -> Batch | None:
+    def _reindex_tail(self) -> Batch | None:
         """Index the last batches again after a truncation; return the header of the last one."""
         entry = self._index.cut(self.size)
         offsets, times = self._saved

@@ -64,7 +64,7 @@ class StoredSegments(Segments):
         delete_points(self._storage, self._log_name, end + 1)
         delete_orphans(self._storage, self._log_name, self._base_offsets)
 
-    def _reopened_segment(self, base_offset: Offset) -> Segment:
+    def _reopen_segment(self, base_offset: Offset) -> Segment:
         segment = self._new_segment(base_offset)
         if self.point is not None:
             segment.has_gaps = base_offset < self.gaps_below
@@ -79,7 +79,7 @@ class StoredSegments(Segments):
         """Return the last recovery point up to `offset`, or None."""
         return latest_point(self._storage, self._log_name, offset)
 
-    def _forget_points(self, end_offset: Offset) -> None:
+    def _delete_points_beyond_end(self, end_offset: Offset) -> None:
         delete_points(self._storage, self._log_name, end_offset + 1)
         self._unread = min(self._unread, (end_offset, 0))
 

@@ -61,7 +61,7 @@ class CommitTracker:
         """The last known durable end offset (exclusive) of each replica."""
         return self._durable_end_offsets
 
-    def note(self, replica_id: BrokerId, durable_end_offset: Offset) -> None:
+    def record_end_offset(self, replica_id: BrokerId, durable_end_offset: Offset) -> None:
         """Record the durable end offset of a replica, even if it is not a voter yet.
 
         The offset of a voter may decrease, after its disk was replaced.

@@ -77,15 +77,15 @@ class LeaderDuties(LogKeeper):
         Raises:
             KafkaError: NOT_LEADER_OR_FOLLOWER.
         """
-        leadership = self._leading()
-        diverging = self.parting(fetch_offset, last_fetched_epoch)
+        leadership = self._require_leadership()
+        diverging = self.find_divergence(fetch_offset, last_fetched_epoch)
         if diverging is None:
             end = self.log.log_end_offset
-            leadership.note_fetch(replica, fetch_offset, end, now_ms, now_timestamp_ms)
+            leadership.record_fetch(replica, fetch_offset, end, now_ms, now_timestamp_ms)
             self._commit(now_ms)
         return diverging
 
-    def parting(
+    def find_divergence(
         self, fetch_offset: Offset, last_fetched_epoch: int
     ) -> tuple[int, Offset] | SnapshotId | None:
         """Return a fetcher's diverging epoch, the snapshot that it needs, or None."""
@@ -95,9 +95,9 @@ class LeaderDuties(LogKeeper):
         self, replica: ReplicaKey, now_ms: int, now_timestamp_ms: int
     ) -> None:
         """Record that a replica is alive: it fetches a snapshot instead of records."""
-        self._leading().note_heard(replica, now_ms, now_timestamp_ms)
+        self._require_leadership().record_snapshot_fetch(replica, now_ms, now_timestamp_ms)
 
-    def _leading(self) -> Leadership:
+    def _require_leadership(self) -> Leadership:
         if self.leadership is None:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER, "not the leader of the quorum")
         return self.leadership
@@ -108,7 +108,7 @@ class LeaderDuties(LogKeeper):
         Args:
             change: "adding" or "removing", for Kafka's message.
         """
-        start = self._leading().epoch_start_offset
+        start = self._require_leadership().epoch_start_offset
         check_ready(self.history, self.high_watermark, start, change)
 
     def change_voters(self, voters: VoterSet, now_ms: int, now_timestamp_ms: int) -> Offset:
@@ -120,7 +120,7 @@ class LeaderDuties(LogKeeper):
         Raises:
             KafkaError: see `voter_changes.check_change`.
         """
-        leadership = self._leading()
+        leadership = self._require_leadership()
         check_change(self.history, voters, self.high_watermark, leadership.epoch_start_offset)
         batch = control_batch([voters_record(voters, now_timestamp_ms)])
         offset = self._append(batch, now_timestamp_ms)
@@ -139,16 +139,16 @@ class LeaderDuties(LogKeeper):
     def _resign(self, now_ms: int) -> None:
         assert self.leadership is not None
         successors = self.leadership.successors()
-        self._turn(Cause.QUORUM_SILENT)
+        self._transition(Cause.QUORUM_SILENT)
         self._effects.append(LeaderLost(self.epoch))
         for voter in successors:
             self._effects.append(SendEndEpoch(voter, self.epoch, successors))
-        self._await_election(now_ms)
+        self._start_election_timer(now_ms)
 
     def _commit(self, now_ms: int) -> None:
         assert self.leadership is not None
         tracker = self.leadership.tracker
-        tracker.note(self.node_id, self.log.durable_end_offset)
+        tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
         watermark = tracker.high_watermark(self.log.high_watermark)
         if self.log.advance_high_watermark(watermark):
             self._effects.append(HighWatermarkAdvanced(watermark))

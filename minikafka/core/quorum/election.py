@@ -129,18 +129,18 @@ class Ballot:
         """True once a majority has become impossible."""
         return len(self._refused) > len(self.voters) - majority_count(self.voters)
 
-    def note(self, voter: BrokerId, *, granted: bool) -> None:
+    def record_vote(self, voter: BrokerId, *, granted: bool) -> None:
         """Count a voter's first answer; ignore others, and nodes without a vote."""
         if voter in self.voters and voter not in self.granted and voter not in self._refused:
             (self.granted if granted else self._refused).append(voter)
         self.resend_ms.pop(voter, None)
 
-    def unanswered(self, voter: BrokerId, resend_ms: int) -> None:
+    def schedule_resend(self, voter: BrokerId, resend_ms: int) -> None:
         """Record that a request failed; repeat it at `resend_ms`."""
         if voter in self.voters and voter not in self.granted and voter not in self._refused:
             self.resend_ms[voter] = resend_ms
 
-    def due(self, now_ms: int) -> list[BrokerId]:
+    def take_due_resends(self, now_ms: int) -> list[BrokerId]:
         """Return the voters to ask again now, and mark them as asked."""
         late = [voter for voter, at_ms in self.resend_ms.items() if at_ms <= now_ms]
         for voter in late:

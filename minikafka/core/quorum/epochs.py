@@ -187,7 +187,7 @@ class EpochKeeper:
             return
         if leader_id in (NO_LEADER, self.node_id):
             # This node led that epoch with a disk that it has lost.
-            self._see_epoch(epoch, now_ms)
+            self._enter_later_epoch(epoch, now_ms)
             return
         known_id = self.state.leader_id
         if epoch == self.epoch and known_id not in (NO_LEADER, leader_id):
@@ -196,21 +196,21 @@ class EpochKeeper:
             # Within an epoch, the stored vote must survive.
             former = self.state if epoch == self.epoch else ElectionState(epoch)
             self._save(replace(former, leader_id=leader_id))
-        self._follow(now_ms)
+        self._become_follower(now_ms)
 
-    def _follow(self, now_ms: int) -> None:
+    def _become_follower(self, now_ms: int) -> None:
         """Follow the leader that the state names."""
-        self._turn(Cause.LEADER_FOUND)
+        self._transition(Cause.LEADER_FOUND)
         self._effects.append(LeaderFound(self.epoch, self.state.leader_id))
         self._deadline_ms = now_ms + self._timing.fetch_timeout_ms
 
-    def _see_epoch(self, epoch: int, now_ms: int) -> None:
-        self._turn(Cause.LATER_EPOCH_SEEN)
+    def _enter_later_epoch(self, epoch: int, now_ms: int) -> None:
+        self._transition(Cause.LATER_EPOCH_SEEN)
         self._save(ElectionState(epoch))
         self._effects.append(LeaderLost(epoch))
-        self._await_election(now_ms)
+        self._start_election_timer(now_ms)
 
-    def _turn(self, cause: Cause) -> None:
+    def _transition(self, cause: Cause) -> None:
         """Change the role, and drop the state that belongs to the old one."""
         self.role = next_role(self.role, cause)
         self.leadership = self._ballot = None
@@ -223,12 +223,12 @@ class EpochKeeper:
         self.state = state
         self._remembers_leader = False
 
-    def _await_election(self, now_ms: int) -> None:
+    def _start_election_timer(self, now_ms: int) -> None:
         """Start a voter's election timeout, which is random so that candidates rarely tie."""
         timeout_ms = self._timing.election_timeout_ms
         self._deadline_ms = (
-            now_ms + timeout_ms + self._drawn(timeout_ms) if self.is_voter else None
+            now_ms + timeout_ms + self._draw_ms(timeout_ms) if self.is_voter else None
         )
 
-    def _drawn(self, limit_ms: int) -> int:
+    def _draw_ms(self, limit_ms: int) -> int:
         return self._draw(max(1, limit_ms))

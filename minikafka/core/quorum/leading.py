@@ -36,7 +36,9 @@ class FetcherState(Struct):
     _leader_end: Offset = NO_OFFSET
     _asked_timestamp_ms: int = NO_TIMESTAMP
 
-    def note(self, offset: Offset, leader_end: Offset, now_ms: int, timestamp_ms: int) -> None:
+    def record_fetch(
+        self, offset: Offset, leader_end: Offset, now_ms: int, timestamp_ms: int
+    ) -> None:
         """Record a fetch at `offset`.
 
         A replica that now fetches from the leader's end at its previous fetch was caught up at
@@ -96,7 +98,7 @@ class Leadership:
         """Offset of the first record of this leadership."""
         return self.tracker.epoch_start_offset
 
-    def note_fetch(
+    def record_fetch(
         self,
         replica: ReplicaKey,
         offset: Offset,
@@ -106,11 +108,13 @@ class Leadership:
     ) -> None:
         """Record that a replica has everything below `offset`; a voter has it durably."""
         state = self._state(replica)
-        state.note(offset, leader_end, now_ms, timestamp_ms)
+        state.record_fetch(offset, leader_end, now_ms, timestamp_ms)
         if self._voters.holds(*replica):
-            self.tracker.note(replica[0], offset)
+            self.tracker.record_end_offset(replica[0], offset)
 
-    def note_heard(self, replica: ReplicaKey, now_ms: int, timestamp_ms: int) -> None:
+    def record_snapshot_fetch(
+        self, replica: ReplicaKey, now_ms: int, timestamp_ms: int
+    ) -> None:
         """Record that a replica is alive while it fetches a snapshot."""
         state = self._state(replica)
         state.fetch_ms = now_ms
@@ -144,10 +148,10 @@ class Leadership:
         return times[needed - 1] + self._fetch_timeout_ms * 3 // 2
 
     def reminder_deadline_ms(self) -> int | None:
-        """Return when the next voter is due for `due_reminders`; None without other voters."""
+        """Return when the next voter is due for `take_due_reminders`; None without other voters."""
         return min((self._remind_ms(voter) for voter in self._others()), default=None)
 
-    def due_reminders(self, now_ms: int) -> list[BrokerId]:
+    def take_due_reminders(self, now_ms: int) -> list[BrokerId]:
         """Return the voters that need another `SendBeginEpoch`; mark them as reminded."""
         late = [voter for voter in self._others() if self._remind_ms(voter) <= now_ms]
         for voter in late:
@@ -191,7 +195,7 @@ class Leadership:
             state.fetch_ms = now_ms
             self.fetchers[voter.voter_id] = state
             self._reminded_ms[voter.voter_id] = now_ms
-            self.tracker.note(voter.voter_id, max(0, state.log_end_offset))
+            self.tracker.record_end_offset(voter.voter_id, max(0, state.log_end_offset))
 
     def _others(self) -> list[BrokerId]:
         return [voter for voter in self.tracker.voters if voter != self.node_id]

@@ -42,23 +42,23 @@ class LogKeeper(EpochKeeper):
         first = snapshots.earliest
         if first is not None:
             self._restart_voters(first)
-        self._note_voters(log.batches())
+        self._apply_voters_records(log.batches())
 
     def _append(self, batch: Batch, now_timestamp_ms: int) -> Offset:
         """Append a batch as leader, durably; return its last offset."""
         info = self.log.append_as_leader(batch, self.epoch, now_timestamp_ms=now_timestamp_ms)
         self.log.flush()
-        self._note_voters((batch,))
+        self._apply_voters_records((batch,))
         return info.last_offset
 
-    def _take_over(self, batches: Sequence[Batch]) -> None:
+    def _append_as_follower(self, batches: Sequence[Batch]) -> None:
         """Append the leader's batches, durably."""
         self.log.append_as_follower(batches)
         # The leader takes the next fetch offset as proof that these batches are durable.
         self.log.flush()
-        self._note_voters(batches)
+        self._apply_voters_records(batches)
 
-    def _cut(self, epoch: int, end_offset: Offset) -> None:
+    def _truncate_diverging(self, epoch: int, end_offset: Offset) -> None:
         """Truncate the records that the leader lacks, including their changes of voters."""
         log = self.log
         log.truncate_to(truncation_target(log, epoch, end_offset))
@@ -119,7 +119,7 @@ class LogKeeper(EpochKeeper):
             for _, voters in voter_sets(batch):
                 self.history.restart(snapshot.end_offset - 1, voters)
 
-    def _note_voters(self, batches: Iterable[Batch]) -> None:
+    def _apply_voters_records(self, batches: Iterable[Batch]) -> None:
         """Adopt the voters in new batches."""
         for batch in batches:
             if batch.is_control:

@@ -64,21 +64,21 @@ class QuorumMachine(LeaderDuties):
         fresh = self.epoch == 0 and not self.log.log_end_offset
         first = self.node_id == min(self.voters)
         if self.is_voter and (len(self.voters) == 1 or (fresh and first)):
-            self._ask_around(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
+            self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         elif self.state.leader_id == self.node_id:
-            self._turn(Cause.LED_BEFORE)
-            self._await_election(now_ms)
+            self._transition(Cause.LED_BEFORE)
+            self._start_election_timer(now_ms)
         elif self.state.leader_id != NO_LEADER:
             self._remembers_leader = True
-            self._follow(now_ms)
+            self._become_follower(now_ms)
         else:
-            self._await_election(now_ms)
+            self._start_election_timer(now_ms)
         return self.take_effects()
 
     def campaign(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
         """Start an election now, if this node is a voter without a known leader."""
         if self.is_voter and self.role is Role.UNATTACHED:
-            self._ask_around(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
+            self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         return self.take_effects()
 
     def tick(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
@@ -86,13 +86,15 @@ class QuorumMachine(LeaderDuties):
         ballot = self._ballot
         leadership = self.leadership
         if ballot is not None:
-            self._effects += [SendVote(voter, ballot.request) for voter in ballot.due(now_ms)]
+            self._effects += [
+                SendVote(voter, ballot.request) for voter in ballot.take_due_resends(now_ms)
+            ]
         if leadership is not None:
             until_ms = leadership.quorum_deadline_ms()
             if until_ms is not None and now_ms >= until_ms:
                 self._resign(now_ms)
             else:
-                late = leadership.due_reminders(now_ms)
+                late = leadership.take_due_reminders(now_ms)
                 self._effects += [SendBeginEpoch(voter, self.epoch) for voter in late]
         if self._deadline_ms is not None and now_ms >= self._deadline_ms:
             self._on_deadline(now_ms, now_timestamp_ms)
@@ -103,7 +105,7 @@ class QuorumMachine(LeaderDuties):
     def on_vote_request(self, request: VoteRequest, now_ms: int) -> VoteAnswer:
         """Answer a vote request; a granted vote is durable on return."""
         if request.epoch > self.epoch:
-            self._see_epoch(request.epoch, now_ms)
+            self._enter_later_epoch(request.epoch, now_ms)
         if self.survey is not None:
             self.survey.ends[request.candidate_id] = request.log_end
         is_electable = request.epoch == self.epoch and self._is_best(request.log_end)
@@ -124,7 +126,7 @@ class QuorumMachine(LeaderDuties):
             )
             # Give the candidate time to win before this node competes with it.
             if self.role is Role.UNATTACHED:
-                self._await_election(now_ms)
+                self._start_election_timer(now_ms)
         return VoteAnswer(self.epoch, self.leader_id, granted)
 
     def on_vote_answer(
@@ -141,18 +143,18 @@ class QuorumMachine(LeaderDuties):
             self._on_leader(answer.leader_id, answer.epoch, now_ms)
         ballot = self._ballot
         if ballot is not None and ballot.request == request:
-            ballot.note(voter, granted=answer.granted)
+            ballot.record_vote(voter, granted=answer.granted)
             if ballot.lost and self._deadline_ms is not None:
                 # The round cannot be won. A random pause makes another split vote unlikely.
-                again_ms = now_ms + self._drawn(self._timing.election_backoff_max_ms)
+                again_ms = now_ms + self._draw_ms(self._timing.election_backoff_max_ms)
                 self._deadline_ms = min(self._deadline_ms, again_ms)
-            self._count(now_ms, now_timestamp_ms)
+            self._advance_if_won(now_ms, now_timestamp_ms)
         return self.take_effects()
 
     def on_vote_unanswered(self, voter: BrokerId, request: VoteRequest, now_ms: int) -> None:
         """Record that a vote request failed; it is repeated after retry_backoff_ms."""
         if self._ballot is not None and self._ballot.request == request:
-            self._ballot.unanswered(voter, now_ms + self._timing.retry_backoff_ms)
+            self._ballot.schedule_resend(voter, now_ms + self._timing.retry_backoff_ms)
 
     # --- as follower or observer ---
 
@@ -178,7 +180,7 @@ class QuorumMachine(LeaderDuties):
             if self.node_id in preferred:
                 self._deadline_ms = self._succession_ms(preferred, now_ms)
             else:
-                self._await_election(now_ms)
+                self._start_election_timer(now_ms)
         return self.take_effects()
 
     def on_leader_unavailable(self, now_ms: int) -> None:
@@ -221,10 +223,10 @@ class QuorumMachine(LeaderDuties):
         self._deadline_ms = now_ms + self._timing.fetch_timeout_ms
         if diverging is not None:
             # Ignore the high watermark: the remaining records may diverge too.
-            self._cut(*diverging)
+            self._truncate_diverging(*diverging)
             return self.take_effects()
         if batches:
-            self._take_over(batches)
+            self._append_as_follower(batches)
         if 0 < high_watermark <= log.log_end_offset:
             # This log has caught up, so the usual voting rule is safe again.
             self.survey = None
@@ -255,46 +257,46 @@ class QuorumMachine(LeaderDuties):
         if role is Role.FOLLOWER:
             self._effects.append(LeaderLost(self.epoch))
         if role is Role.FOLLOWER and not self.is_voter:
-            self._turn(Cause.LEADER_SILENT)
+            self._transition(Cause.LEADER_SILENT)
         elif role in (Role.FOLLOWER, Role.UNATTACHED):
-            self._ask_around(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
+            self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         elif role is Role.CANDIDATE:
-            self._ask_around(Cause.ELECTION_OVER, now_ms, now_timestamp_ms)
+            self._become_prospective(Cause.ELECTION_OVER, now_ms, now_timestamp_ms)
         elif role is Role.RESIGNED:
             # No successor has appeared, and this node must not lead its old epoch again.
-            self._see_epoch(self.epoch + 1, now_ms)
+            self._enter_later_epoch(self.epoch + 1, now_ms)
         elif self.state.leader_id not in (NO_LEADER, self.node_id):
             # The other voters still reach the leader, so try again to follow it.
-            self._follow(now_ms)
+            self._become_follower(now_ms)
         else:
-            self._turn(Cause.ELECTION_OVER)
-            self._deadline_ms = now_ms + self._drawn(self._timing.election_backoff_max_ms)
+            self._transition(Cause.ELECTION_OVER)
+            self._deadline_ms = now_ms + self._draw_ms(self._timing.election_backoff_max_ms)
 
     def _succession_ms(self, successors: Sequence[BrokerId], now_ms: int) -> int:
         """Return when this node starts an election, so that the successors do so in turn."""
         step_ms = self._timing.election_backoff_max_ms // len(successors)
         return now_ms + successors.index(self.node_id) * step_ms
 
-    def _ask_around(self, cause: Cause, now_ms: int, now_timestamp_ms: int) -> None:
+    def _become_prospective(self, cause: Cause, now_ms: int, now_timestamp_ms: int) -> None:
         """Become prospective, and ask the other voters for pre-votes."""
-        self._turn(cause)
+        self._transition(cause)
         self._open_ballot(now_ms, pre_vote=True)
-        self._count(now_ms, now_timestamp_ms)
+        self._advance_if_won(now_ms, now_timestamp_ms)
 
     def _open_ballot(self, now_ms: int, *, pre_vote: bool) -> None:
         request = VoteRequest(
             self.epoch, self.node_id, self.log_end, pre_vote, self.directory_id
         )
         self._ballot = Ballot(request, self.voters)
-        self._await_election(now_ms)
+        self._start_election_timer(now_ms)
         self._effects += [SendVote(voter, request) for voter in self._ballot.others]
 
-    def _count(self, now_ms: int, now_timestamp_ms: int) -> None:
+    def _advance_if_won(self, now_ms: int, now_timestamp_ms: int) -> None:
         """Act on a won round: pre-votes lead to an election, votes to leadership."""
         ballot = self._ballot
         if ballot is None or not ballot.won or not self._is_best(self.log_end):
             return
-        self._turn(Cause.MAJORITY_GRANTED)
+        self._transition(Cause.MAJORITY_GRANTED)
         if ballot.request.pre_vote:
             self._save(
                 ElectionState(
@@ -303,11 +305,13 @@ class QuorumMachine(LeaderDuties):
             )
             self._open_ballot(now_ms, pre_vote=False)
             # A sole voter has already won with its own vote.
-            self._count(now_ms, now_timestamp_ms)
+            self._advance_if_won(now_ms, now_timestamp_ms)
         else:
-            self._lead(ballot.granted, now_ms, now_timestamp_ms)
+            self._become_leader(ballot.granted, now_ms, now_timestamp_ms)
 
-    def _lead(self, granted: Sequence[BrokerId], now_ms: int, now_timestamp_ms: int) -> None:
+    def _become_leader(
+        self, granted: Sequence[BrokerId], now_ms: int, now_timestamp_ms: int
+    ) -> None:
         self._deadline_ms = None
         self.survey = None
         self._save(replace(self.state, leader_id=self.node_id))

@@ -115,7 +115,7 @@ class SnapshotStore:
     def batches(self, snapshot: SnapshotId) -> list[Batch]:
         """Return a whole snapshot; raise KafkaError if it is corrupt."""
         size = self.size(snapshot)
-        return _checked(b"".join(self._storage.read(self._name(snapshot), 0, size)))
+        return _parse_snapshot(b"".join(self._storage.read(self._name(snapshot), 0, size)))
 
     def write(self, snapshot: SnapshotId, data: bytes) -> None:
         """Store a snapshot durably, unless it exists already.
@@ -125,7 +125,7 @@ class SnapshotStore:
         """
         if snapshot in self._ids:
             return
-        _checked(data)
+        _parse_snapshot(data)
         name = self._name(snapshot)
         self._storage.append(name + _PARTIAL_SUFFIX, data)
         self._storage.fsync(name + _PARTIAL_SUFFIX)
@@ -179,7 +179,7 @@ def snapshot_payloads(batches: Iterable[Batch]) -> list[bytes]:
     ]
 
 
-def _checked(data: bytes) -> list[Batch]:
+def _parse_snapshot(data: bytes) -> list[Batch]:
     """Return the batches of a snapshot; raise KafkaError CORRUPT_MESSAGE if it is incomplete."""
     batches = split_batches(memoryview(bytearray(data)))
     for batch in batches:

@@ -71,17 +71,22 @@ def check_ready(
         )
 
 
-def added(voters: VoterSet, voter: Voter) -> VoterSet:
-    """Return the voters with a new one; raise KafkaError DUPLICATE_VOTER if its id is taken."""
+def check_can_add_voter(voters: VoterSet, voter: Voter) -> None:
+    """Raise KafkaError DUPLICATE_VOTER if the id of `voter` is taken."""
     if voters.get(voter.voter_id) is not None:
         raise KafkaError(
             ErrorCode.DUPLICATE_VOTER,
             f"The voter id {voter.voter_id} is in the voters already.",
         )
+
+
+def add_voter(voters: VoterSet, voter: Voter) -> VoterSet:
+    """Return the voters with a new one; raise KafkaError DUPLICATE_VOTER if its id is taken."""
+    check_can_add_voter(voters, voter)
     return voters.plus(voter)
 
 
-def removed(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) -> VoterSet:
+def remove_voter(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) -> VoterSet:
     """Return the voters without one of them.
 
     Raises:
@@ -98,7 +103,7 @@ def removed(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) -> Vo
     return voters.minus(voter_id)
 
 
-def updated(voters: VoterSet, voter: Voter) -> VoterSet:
+def update_voter(voters: VoterSet, voter: Voter) -> VoterSet:
     """Return the voters with new endpoints of one; raise KafkaError VOTER_NOT_FOUND."""
     if not voters.holds(voter.voter_id, voter.directory_id):
         raise KafkaError(

@@ -72,7 +72,7 @@ class PartitionFollower:
                 # Fetched before a truncation; the next fetch starts at the new end.
                 return
             if len(batches) > 1:
-                batches = _up_to_a_gap(batches, leader_high_watermark)
+                batches = _batches_before_gap(batches, leader_high_watermark)
             log.append_as_follower(batches, leader_high_watermark)
         # A follower outside the ISR may not have all committed records yet.
         watermark = min(leader_high_watermark, log.log_end_offset)
@@ -111,7 +111,9 @@ class PartitionFollower:
         return True
 
 
-def _up_to_a_gap(batches: Sequence[Batch], leader_high_watermark: Offset) -> Sequence[Batch]:
+def _batches_before_gap(
+    batches: Sequence[Batch], leader_high_watermark: Offset
+) -> Sequence[Batch]:
     """Return the batches before the first gap above the leader's high watermark.
 
     A new leader may have compacted above its high watermark: it had a higher high watermark

@@ -130,7 +130,7 @@ class PartitionLeader:
             KafkaError: NOT_ENOUGH_REPLICAS for acks=-1 with too small an ISR, even if the batch
                 is a duplicate; or any error of `append_as_leader`. Nothing was written then.
         """
-        if acks == -1 and self._under_min_isr(self.isr):
+        if acks == -1 and self._is_under_min_isr(self.isr):
             raise KafkaError(
                 ErrorCode.NOT_ENOUGH_REPLICAS,
                 f"The size of the current ISR {len(self.isr)} is insufficient to satisfy the "
@@ -191,7 +191,7 @@ class PartitionLeader:
         log = self.log
         if log.high_watermark >= log.log_end_offset:
             return False
-        if self._under_min_isr(self.isr):
+        if self._is_under_min_isr(self.isr):
             return False
         lowest = log.log_end_offset
         isr = self.isr
@@ -220,7 +220,7 @@ class PartitionLeader:
 
     def acks_error(self) -> ErrorCode:
         """Return the error code for an acks=all request once the high watermark reaches it (R12)."""
-        if self._under_min_isr(self.maximal_isr):
+        if self._is_under_min_isr(self.maximal_isr):
             return ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
         return ErrorCode.NONE
 
@@ -286,7 +286,7 @@ class PartitionLeader:
         if partition_epoch < self.partition_epoch:
             return False
         if replicas is not None and replicas != self.replicas:
-            self._take_replicas(replicas)
+            self._update_replicas(replicas)
         for replica, progress in self.progress.items():
             if replica in self.isr and replica not in isr:
                 progress.has_fetched = False
@@ -296,7 +296,7 @@ class PartitionLeader:
         self.pending_isr = None
         return self.maybe_advance_high_watermark(now_ms)
 
-    def _take_replicas(self, replicas: tuple[BrokerId, ...]) -> None:
+    def _update_replicas(self, replicas: tuple[BrokerId, ...]) -> None:
         self.replicas = replicas
         old = self.progress
         self.progress = {
@@ -305,7 +305,7 @@ class PartitionLeader:
             if replica != self.broker_id
         }
 
-    def _under_min_isr(self, isr: tuple[BrokerId, ...]) -> bool:
+    def _is_under_min_isr(self, isr: tuple[BrokerId, ...]) -> bool:
         # The second comparison implies the first, which is only cheaper.
         return len(isr) < self.log.config.min_insync_replicas and len(isr) < self.min_isr
 

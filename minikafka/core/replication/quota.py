@@ -74,7 +74,7 @@ class ReplicationQuota:
         """Count bytes of throttled partitions, whether the replica is in sync or not."""
         samples = self._samples
         if not samples or now_ms - samples[-1][0] >= self._sample_ms:
-            self._drop_old(now_ms)
+            self._drop_old_samples(now_ms)
             samples.append([now_ms, 0])
         samples[-1][1] += size
 
@@ -84,13 +84,13 @@ class ReplicationQuota:
 
     def rate(self, now_ms: int) -> float:
         """Return bytes per second over the kept samples, at least over one sample's length."""
-        self._drop_old(now_ms)
+        self._drop_old_samples(now_ms)
         if not self._samples:
             return 0.0
         elapsed_ms = max(now_ms - self._samples[0][0], self._sample_ms)
         return sum(size for _, size in self._samples) * 1000 / elapsed_ms
 
-    def _drop_old(self, now_ms: int) -> None:
+    def _drop_old_samples(self, now_ms: int) -> None:
         oldest_ms = now_ms - self._sample_count * self._sample_ms
         while self._samples and self._samples[0][0] <= oldest_ms:
             self._samples.popleft()

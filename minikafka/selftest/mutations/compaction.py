@@ -10,7 +10,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.selftest.mutations.mutation import Mutation, Patch, replacing, with_groups
 
 
-@replacing(compaction, "_stays")
+@replacing(compaction, "_should_retain")
 def _takes_the_newest(record: Any, newest: Any, expired: bool) -> bool:
     key, offset, _, _ = record
     dropped: bool = offset >= newest.get(key, offset)

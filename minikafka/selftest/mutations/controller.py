@@ -118,7 +118,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "fenced-wish": Mutation(
         "a leader requests an ISR with a fenced replica",
         ("R9",),
-        returning(ReplicaManager, "_eligible", True),
+        returning(ReplicaManager, "_is_isr_eligible", True),
         ("fenced_follower",),
         ancestor="KAFKA-13916",
         config={"broker.session.timeout.ms": 3_000},

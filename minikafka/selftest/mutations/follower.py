@@ -13,7 +13,7 @@ from minikafka.core.replication.follower import PartitionFollower
 from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, restless, wrapping
 
 
-@wrapping(ReplicaManager, "_follow")
+@wrapping(ReplicaManager, "_become_follower")
 def _truncates_to_watermark(real: Any, self: Any, partition: Any, state: Any) -> None:
     before = partition.follower
     real(self, partition, state)

@@ -34,13 +34,13 @@ def _ignores_broker_epochs(real: Any, image: Any, new_isr: Any) -> Any:
     return real(image, tuple((broker, -1) for broker, _ in new_isr))
 
 
-@wrapping(ReplicaManager, "_lead")
+@wrapping(ReplicaManager, "_become_leader")
 def _notes_epochs_at_the_first_append(real: Any, self: Any, partition: Any, state: Any) -> None:
     real(self, partition, state)
     partition.log.epochs.truncate_from_end(partition.log.log_end_offset)
 
 
-@replacing(Compaction, "_compacted_marker")
+@replacing(Compaction, "_compact_marker")
 def _drops_markers_with_their_records_left(self: Any, batch: Any) -> Any:
     return None if batch.next_offset < self._log.log_end_offset else batch
 

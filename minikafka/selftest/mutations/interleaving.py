@@ -38,7 +38,7 @@ async def _stores_the_next_id_late(real: Any, self: Any) -> Any:
     return found
 
 
-@wrapping(ProducerStates, "_take_marker")
+@wrapping(ProducerStates, "_apply_marker")
 def _forgets_the_next_transaction(real: Any, self: Any, batch: Any) -> None:
     real(self, batch)
     self.verifications.pop(batch.producer_id, None)

@@ -78,7 +78,7 @@ def _shrinks_by_itself(real: Any, self: Any, partition: Any) -> None:
         leader.isr = tuple(member for member in leader.isr if member in leader.pending_isr)
 
 
-@wrapping(ReplicaManager, "_follow")
+@wrapping(ReplicaManager, "_become_follower")
 def _goes_on_leading(real: Any, self: Any, partition: Any, state: Any) -> None:
     if partition.leader is None:
         real(self, partition, state)

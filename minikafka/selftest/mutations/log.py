@@ -34,11 +34,13 @@ def _keeps_dangling_epochs(real: Any, self: Any, offset: int) -> None:
 
 
 def _deletes_beyond_watermark() -> list[Patch]:
-    real_retained = retention.retained_from
+    real_retained = retention.count_deletable_segments
 
     log_class = partition_log.PartitionLog
 
-    def retained_from(segments: Any, config: Any, high_watermark: int, *more: Any) -> int:
+    def count_deletable_segments(
+        segments: Any, config: Any, high_watermark: int, *more: Any
+    ) -> int:
         return real_retained(segments, config, segments[-1].next_offset, *more)
 
     def advance_log_start(self: Any, offset: int) -> None:
@@ -48,7 +50,7 @@ def _deletes_beyond_watermark() -> list[Patch]:
             self._drop_below_start()
 
     return [
-        (retention, "retained_from", retained_from),
+        (retention, "count_deletable_segments", count_deletable_segments),
         (log_class, "advance_log_start", advance_log_start),
     ]
 

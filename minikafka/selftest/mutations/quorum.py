@@ -81,7 +81,7 @@ def _leads_on_after_a_restart(
     if self.state.leader_id != self.node_id or len(self.voters) == 1:
         return real(self, now_ms, now_timestamp_ms)
     self.role = Role.LEADER
-    self._lead([self.node_id], now_ms, now_timestamp_ms)
+    self._become_leader([self.node_id], now_ms, now_timestamp_ms)
     return self.take_effects()
 
 

@@ -12,7 +12,7 @@ from minikafka.core.replication.selector import RACK_AWARE
 from minikafka.selftest.mutations.mutation import Mutation, Proxy, wrapping
 
 
-@wrapping(ReplicaManager, "_lead")
+@wrapping(ReplicaManager, "_become_leader")
 def _keeps_follower_state(real: Any, self: Any, partition: Any, state: Any) -> None:
     real(self, partition, state)
     known = self.__dict__.setdefault("_known_progress", {})

@@ -101,11 +101,11 @@ def _votes_twice(real: Any, request: Any, **known: Any) -> Any:
 
 
 def _counts_observers() -> list[Patch]:
-    real = Leadership.note_fetch
+    real = Leadership.record_fetch
 
-    def note_fetch(self: Any, replica: Any, offset: int, *more: Any) -> None:
+    def record_fetch(self: Any, replica: Any, offset: int, *more: Any) -> None:
         real(self, replica, offset, *more)
-        self.tracker.note(replica[0], offset)
+        self.tracker.record_end_offset(replica[0], offset)
 
     def high_watermark(self: Any, current: int) -> int:
         ends = sorted(self._durable_end_offsets.values(), reverse=True)
@@ -114,7 +114,7 @@ def _counts_observers() -> list[Patch]:
         return max(current, end) if end > self.epoch_start_offset else current
 
     return [
-        (Leadership, "note_fetch", note_fetch),
+        (Leadership, "record_fetch", record_fetch),
         (CommitTracker, "high_watermark", high_watermark),
     ]
 
@@ -135,7 +135,7 @@ def _goes_back_to_an_older_epoch(
     if epoch < self.epoch and stranger and self.role in (Role.FOLLOWER, Role.UNATTACHED):
         self.state = ElectionState(epoch, -1, leader_id)
         self._store.write(self.state)
-        self._follow(now_ms)
+        self._become_follower(now_ms)
     else:
         real(self, leader_id, epoch, now_ms)
 

@@ -41,7 +41,7 @@ def _measures_age_from_the_first_record(
     return bool(0 <= first_ms < now_timestamp_ms - config.retention_ms)
 
 
-@wrapping(retention, "retained_from")
+@wrapping(retention, "count_deletable_segments")
 def _deletes_one_segment_more(
     real: Any, segments: Any, config: Any, high_watermark: int, *more: Any
 ) -> Any:
@@ -71,7 +71,7 @@ def _counts_only_the_first_use(
     return real(self, timestamp_ms, state, **changes)
 
 
-@wrapping(compaction, "compacted_batch")
+@wrapping(compaction, "compact_batch")
 def _drops_tombstones_at_once(
     real: Any, batch: Any, newest: Any, now_timestamp_ms: int, delete_retention_ms: int
 ) -> Any:

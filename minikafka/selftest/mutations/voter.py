@@ -25,13 +25,13 @@ from minikafka.selftest.mutations.quorum import SNAPSHOTS
 @replacing(LeaderDuties, "_commit")
 def _leads_on_without_a_vote(self: Any, now_ms: int) -> None:
     tracker = self.leadership.tracker
-    tracker.note(self.node_id, self.log.durable_end_offset)
+    tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
     watermark = tracker.high_watermark(self.log.high_watermark)
     if self.log.advance_high_watermark(watermark):
         self._effects.append(HighWatermarkAdvanced(watermark))
 
 
-@replacing(LogKeeper, "_take_over")
+@replacing(LogKeeper, "_append_as_follower")
 def _passes_over_voters_that_it_takes_over(self: Any, batches: Any) -> None:
     self.log.append_as_follower(batches)
     self.log.flush()
@@ -45,19 +45,22 @@ def _names_snapshots_that_are_not_durable(self: Any, snapshot: Any, data: bytes)
 
 
 def _changes_two_votes_at_once() -> list[Patch]:
-    from minikafka.core.quorum.voter_changes import removed as real
+    from minikafka.core.quorum.voter_changes import remove_voter as real
 
     def check_change(
         history: Any, voters: Any, high_watermark: int, epoch_start_offset: int
     ) -> None:
         check_ready(history, high_watermark, epoch_start_offset)
 
-    def removed(voters: Any, voter_id: int, directory_id: Any) -> Any:
+    def remove_voter(voters: Any, voter_id: int, directory_id: Any) -> Any:
         """Remove a second voter too, because a RemoveRaftVoter request can name only one."""
         left = real(voters, voter_id, directory_id)
         return left.minus(left.ids[-1]) if len(left) > 1 else left
 
-    return [(duties, "check_change", check_change), (k81_remove_raft_voter, "removed", removed)]
+    return [
+        (duties, "check_change", check_change),
+        (k81_remove_raft_voter, "remove_voter", remove_voter),
+    ]
 
 
 def _goes_by_committed_voters() -> list[Patch]:

@@ -12,7 +12,12 @@ from collections.abc import Iterator
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.clean_shutdown import LogExtent
-from minikafka.core.log.damage.damage_scan import FilePlace, KnownFile, damage_in, header_at
+from minikafka.core.log.damage.damage_scan import (
+    FileLocation,
+    KnownFile,
+    find_damage,
+    header_at,
+)
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX
 from minikafka.core.log.damage.mending import keep_cut, set_damage_aside
 from minikafka.core.log.directory import claim_directory, claimed_by, labelled_partition
@@ -29,7 +34,7 @@ from minikafka.core.log.storage import Storage
 logger = logging.getLogger(__name__)
 
 
-class MendedStart:
+class StartupRepair:
     """The segments of one log on a disk.
 
     Args:
@@ -59,7 +64,7 @@ class MendedStart:
         self.is_mended = False
         self._create_missing_files()
         self.segments = loaded_segments(storage, name, memory, repair=False)
-        while self._mend_one() or self._drop_wrong_points():
+        while self._repair_first_damaged() or self._drop_wrong_points():
             self.segments.close()
             self.segments = loaded_segments(storage, name, memory, repair=False)
         for part in self.segments.lost:
@@ -107,14 +112,14 @@ class MendedStart:
             storage.fsync(segment_name(name, base))
         self._bases = sorted([*self._bases, *missing])
 
-    def _mend_one(self) -> bool:
-        """Mend the first file that is damaged; return False if there is none."""
-        for segment in self._suspects():
+    def _repair_first_damaged(self) -> bool:
+        """Repair the first file that is damaged; return False if there is none."""
+        for segment in self._suspect_segments():
             base = segment.base_offset
             if base in self._read:
                 continue
             self._read[base] = None
-            expected = self._expected(base)
+            expected = self._expected_file(base)
             if not self._is_only_torn(segment, expected):
                 first = expected.start(base, self.segments.epoch_before(segment))
                 if set_damage_aside(self._storage, segment.name, first, expected):
@@ -122,7 +127,7 @@ class MendedStart:
                     return True
         return False
 
-    def _suspects(self) -> Iterator[Segment]:
+    def _suspect_segments(self) -> Iterator[Segment]:
         segments = self.segments
         known = self._known
         if segments.lost and not segments.lost[0].position:
@@ -145,10 +150,10 @@ class MendedStart:
         following = next(checked_batches(self._storage, segment.name, segment.size), None)
         if expected.limit is not None or following is not None:
             return False
-        end = FilePlace(segment.size, segment.next_offset, NO_LEADER_EPOCH)
-        return next(damage_in(self._storage, segment.name, end, expected), None) is None
+        end = FileLocation(segment.size, segment.next_offset, NO_LEADER_EPOCH)
+        return next(find_damage(self._storage, segment.name, end, expected), None) is None
 
-    def _expected(self, base: Offset) -> KnownFile:
+    def _expected_file(self, base: Offset) -> KnownFile:
         gaps_below = self.segments.gaps_below
         known = self._known
         if known is not None:
@@ -181,7 +186,7 @@ class MendedStart:
         wrong = _in_other_epochs(self.segments, epochs, start, point.offset)
         if self._known is not None:
             known = [entry for entry in self._known.epochs if entry[1] < point.offset]
-            if _from(epochs, self._known.log_start_offset) == known:
+            if _epochs_from(epochs, self._known.log_start_offset) == known:
                 return False
         if next(wrong, None) is None:
             return False
@@ -212,7 +217,7 @@ class MendedStart:
         )
 
 
-def _from(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
+def _epochs_from(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
     later = epochs.copy()
     later.truncate_from_start(start)
     return later.entries

@@ -13,7 +13,7 @@ from minikafka.core.log.stored_segment import StoredSegment
 
 
 def verification(log: PartitionLog) -> Iterator[int]:
-    """Verify and mend a log; yield the size of each batch, so that the caller can pause.
+    """Verify and repair a log; yield the size of each batch, so that the caller can pause.
 
     The log may change in the pauses.
     """
@@ -22,7 +22,7 @@ def verification(log: PartitionLog) -> Iterator[int]:
         if not isinstance(segment, StoredSegment) or segment.base_offset >= end:
             continue
         if not (yield from _is_sound(segment)):
-            log.mend(segment)
+            log.repair_segment(segment)
         elif segment in log.segments:
             # The start has built them again if their files were missing or did not fit.
             segment.save_indexes(is_closed=segment is not log.segments[-1])

@@ -41,10 +41,10 @@ class KnownFile(NamedTuple):
     epochs_below: Offset
     next_epoch: LeaderEpoch = NO_LEADER_EPOCH
 
-    def start(self, base_offset: Offset, epoch_before: LeaderEpoch) -> FilePlace:
+    def start(self, base_offset: Offset, epoch_before: LeaderEpoch) -> FileLocation:
         """Return the start of the file; a known epoch overrules that of the file before it."""
         known = self.epoch_of(base_offset)
-        return FilePlace(
+        return FileLocation(
             0, base_offset, epoch_before if known < 0 else min(known, epoch_before)
         )
 
@@ -53,7 +53,7 @@ class KnownFile(NamedTuple):
         return self.epochs.epoch_of(offset) if offset < self.epochs_below else NO_LEADER_EPOCH
 
 
-class FilePlace(NamedTuple):
+class FileLocation(NamedTuple):
     """A position between two batches, with the offset there and the epoch of one of them."""
 
     position: int
@@ -64,12 +64,12 @@ class FilePlace(NamedTuple):
 class Damage(NamedTuple):
     """The bytes between two valid batches. Each place has the epoch of its valid batch, or -1."""
 
-    first: FilePlace
-    after: FilePlace
+    first: FileLocation
+    after: FileLocation
 
 
-def damage_in(
-    storage: Storage, name: str, location: FilePlace, expected: KnownFile
+def find_damage(
+    storage: Storage, name: str, location: FileLocation, expected: KnownFile
 ) -> Iterator[Damage]:
     """Yield the damaged and the missing parts of a file, from a location on."""
     size = storage.size(name)
@@ -81,12 +81,12 @@ def damage_in(
         yield Damage(location, after)
         location = after
     if location.offset < expected.end:
-        yield Damage(location, FilePlace(size, expected.end, NO_LEADER_EPOCH))
+        yield Damage(location, FileLocation(size, expected.end, NO_LEADER_EPOCH))
     elif location.position < size and expected.limit is not None:
-        yield Damage(location, FilePlace(size, expected.limit, NO_LEADER_EPOCH))
+        yield Damage(location, FileLocation(size, expected.limit, NO_LEADER_EPOCH))
     elif (last := _complete_last_batch(storage, name, location)) is not None:
         end = location.offset + last.record_count
-        yield Damage(location, FilePlace(size, end, last.leader_epoch))
+        yield Damage(location, FileLocation(size, end, last.leader_epoch))
 
 
 def valid_batches(content: Buffer) -> Iterator[Batch]:
@@ -95,7 +95,7 @@ def valid_batches(content: Buffer) -> Iterator[Batch]:
     name = ""
     end = 0
     storage.append(name, content)
-    for start in chain([0], _candidates(storage, name, 1)):
+    for start in chain([0], _candidate_positions(storage, name, 1)):
         if start >= end:
             end = start
             for batch in checked_batches(storage, name, start, 1 << 16):
@@ -110,8 +110,8 @@ def header_at(storage: Storage, name: str, position: int) -> Batch | None:
 
 
 def _end_of_valid(
-    storage: Storage, name: str, location: FilePlace, expected: KnownFile
-) -> FilePlace:
+    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+) -> FileLocation:
     """Return the location after the valid batches that begin at `location`."""
     before_jump = None
     for batch in checked_batches(storage, name, location.position):
@@ -131,7 +131,7 @@ def _end_of_valid(
             location.epoch, expected.epoch_of(location.offset)
         )
         before_jump = location if is_new_epoch or batch.base_offset > location.offset else None
-        location = _after(batch, location.position)
+        location = _location_after(batch, location.position)
     is_last = location.position == storage.size(name)
     if (
         is_last
@@ -143,8 +143,8 @@ def _end_of_valid(
 
 
 def _next_valid(
-    storage: Storage, name: str, location: FilePlace, expected: KnownFile
-) -> FilePlace | None:
+    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+) -> FileLocation | None:
     """Return the location of the first valid batch after the damage at `location`, or None."""
     header = header_at(storage, name, location.position)
     if header is None:
@@ -153,18 +153,18 @@ def _next_valid(
         position = location.position + header.size
         batch = _valid_at(storage, name, position, location, expected)
         if batch is not None:
-            return FilePlace(position, batch.base_offset, batch.leader_epoch)
-    for position in _candidates(storage, name, location.position + 1):
+            return FileLocation(position, batch.base_offset, batch.leader_epoch)
+    for position in _candidate_positions(storage, name, location.position + 1):
         batch = _valid_at(storage, name, position, location, expected)
         # The value of a record may look like a batch, but the next batch does not follow it.
         if batch is not None and _is_continued(
-            storage, name, _after(batch, position), expected
+            storage, name, _location_after(batch, position), expected
         ):
-            return FilePlace(position, batch.base_offset, batch.leader_epoch)
+            return FileLocation(position, batch.base_offset, batch.leader_epoch)
     return None
 
 
-def _candidates(storage: Storage, name: str, position: int) -> Iterator[int]:
+def _candidate_positions(storage: Storage, name: str, position: int) -> Iterator[int]:
     """Yield the positions from `position` on whose bytes can begin a batch."""
     for start in range(position, storage.size(name), _PART_BYTES):
         part = b"".join(storage.read(name, start, _PART_BYTES + HEADER_BYTES))
@@ -174,7 +174,7 @@ def _candidates(storage: Storage, name: str, position: int) -> Iterator[int]:
 
 
 def _valid_at(
-    storage: Storage, name: str, position: int, location: FilePlace, expected: KnownFile
+    storage: Storage, name: str, position: int, location: FileLocation, expected: KnownFile
 ) -> Batch | None:
     """Return the batch at a position, if it is valid and can be somewhere after `location`."""
     header = header_at(storage, name, position)
@@ -187,7 +187,7 @@ def _valid_at(
 
 
 def _is_continued(
-    storage: Storage, name: str, location: FilePlace, expected: KnownFile
+    storage: Storage, name: str, location: FileLocation, expected: KnownFile
 ) -> bool:
     """Return True if the file ends at `location`, or has the header of a batch that follows."""
     header = header_at(storage, name, location.position)
@@ -196,7 +196,7 @@ def _is_continued(
     return _follows(header, location, expected)
 
 
-def _complete_last_batch(storage: Storage, name: str, location: FilePlace) -> Batch | None:
+def _complete_last_batch(storage: Storage, name: str, location: FileLocation) -> Batch | None:
     """Return the header at `location` if the rest of the file is one batch, and not a torn one."""
     header = header_at(storage, name, location.position)
     if header is None or not 0 < header.record_count == header.next_offset - header.base_offset:
@@ -210,13 +210,13 @@ def _complete_last_batch(storage: Storage, name: str, location: FilePlace) -> Ba
     return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
 
 
-def _follows(batch: Batch, location: FilePlace, expected: KnownFile) -> bool:
+def _follows(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
     first = batch.base_offset
     is_next = first == location.offset or first <= expected.gaps_below
     return is_next and _is_later(batch, location, expected)
 
 
-def _is_later(batch: Batch, location: FilePlace, expected: KnownFile) -> bool:
+def _is_later(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
     return (
         location.offset <= batch.base_offset <= batch.last_offset
         and (expected.limit is None or batch.last_offset < expected.limit)
@@ -225,5 +225,5 @@ def _is_later(batch: Batch, location: FilePlace, expected: KnownFile) -> bool:
     )
 
 
-def _after(batch: Batch, position: int) -> FilePlace:
-    return FilePlace(position + batch.size, batch.next_offset, batch.leader_epoch)
+def _location_after(batch: Batch, position: int) -> FileLocation:
+    return FileLocation(position + batch.size, batch.next_offset, batch.leader_epoch)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.checkpoint import DamagedFile
-from minikafka.core.log.damage.damage_scan import Damage, FilePlace, KnownFile, damage_in
+from minikafka.core.log.damage.damage_scan import Damage, FileLocation, KnownFile, find_damage
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file, placeholders
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX
@@ -31,20 +31,22 @@ class Splice(NamedTuple):
 
 
 def set_damage_aside(
-    storage: Storage, name: str, first: FilePlace, expected: KnownFile
+    storage: Storage, name: str, first: FileLocation, expected: KnownFile
 ) -> bool:
     """Replace the damaged parts of a file by placeholders; return False if there are none.
 
     Raises:
         DamagedFile: the file cannot belong to this log.
     """
-    damaged_parts = list(damage_in(storage, name, first, expected))
+    damaged_parts = list(find_damage(storage, name, first, expected))
     for damage in damaged_parts:
         _keep(storage, name, damage)
     if damaged_parts:
         parts = [
-            Splice(each.first.position, each.after.position, _placeholders(each, expected))
-            for each in damaged_parts
+            Splice(
+                damage.first.position, damage.after.position, _placeholders(damage, expected)
+            )
+            for damage in damaged_parts
         ]
         splice(storage, name, parts)
     return bool(damaged_parts)

@@ -12,9 +12,9 @@ from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
     find_partition,
     is_quiet,
+    is_stale_metadata_error,
     is_unknown,
     knows_watermark,
-    may_come_true,
     read_target,
     watermark_response,
 )
@@ -113,7 +113,7 @@ def test_consumer_fetch_stops_at_a_segment_boundary(cell: Cell) -> None:
 
 
 def test_only_stale_metadata_errors_can_delay_a_follower_fetch() -> None:
-    worth = {code for code in ErrorCode if may_come_true(code)}
+    worth = {code for code in ErrorCode if is_stale_metadata_error(code)}
     assert worth == {
         ErrorCode.UNKNOWN_TOPIC_ID,
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

@@ -8,7 +8,12 @@ import pytest
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.quorum.voter_changes import added, check_change, removed, updated
+from minikafka.core.quorum.voter_changes import (
+    add_voter,
+    check_change,
+    remove_voter,
+    update_voter,
+)
 from minikafka.core.quorum.voters import Endpoint, Voter, VoterHistory, VoterSet, static_voters
 
 DISK, OTHER_DISK = uuid.UUID(int=1), uuid.UUID(int=2)
@@ -97,17 +102,17 @@ def test_only_one_voter_may_change_at_a_time(
 def test_voters_are_added_removed_and_updated() -> None:
     """Valid changes of the voters apply, and invalid ones are refused with Kafka's codes."""
     here = voters(1, 2)
-    assert added(here, Voter(3, DISK)) == voters(1, 2, 3)
-    assert removed(here, 2, DISK) == voters(1)
-    moved = updated(here, Voter(2, DISK, (Endpoint("C", "h", 1),)))
+    assert add_voter(here, Voter(3, DISK)) == voters(1, 2, 3)
+    assert remove_voter(here, 2, DISK) == voters(1)
+    moved = update_voter(here, Voter(2, DISK, (Endpoint("C", "h", 1),)))
     assert moved.differs_by(here) == 0
     assert moved != here
     for refuse, code in (
-        (lambda: added(here, Voter(2, OTHER_DISK)), ErrorCode.DUPLICATE_VOTER),
-        (lambda: removed(here, 2, OTHER_DISK), ErrorCode.VOTER_NOT_FOUND),
-        (lambda: removed(here, 3, DISK), ErrorCode.VOTER_NOT_FOUND),
-        (lambda: removed(voters(1), 1, DISK), ErrorCode.INVALID_REQUEST),
-        (lambda: updated(here, Voter(2, OTHER_DISK)), ErrorCode.VOTER_NOT_FOUND),
+        (lambda: add_voter(here, Voter(2, OTHER_DISK)), ErrorCode.DUPLICATE_VOTER),
+        (lambda: remove_voter(here, 2, OTHER_DISK), ErrorCode.VOTER_NOT_FOUND),
+        (lambda: remove_voter(here, 3, DISK), ErrorCode.VOTER_NOT_FOUND),
+        (lambda: remove_voter(voters(1), 1, DISK), ErrorCode.INVALID_REQUEST),
+        (lambda: update_voter(here, Voter(2, OTHER_DISK)), ErrorCode.VOTER_NOT_FOUND),
     ):
         with pytest.raises(KafkaError) as refused:
             refuse()
