@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.broker.net.channel import Channel, ChannelClosed
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.message_fields import has_error
@@ -51,7 +51,7 @@ async def forward(
         try:
             channel = services.channels.to_controller("forward")
             if client is None:
-                response = await settled(channel.request(api_key, version, request))
+                response = await wait_for(channel.request(api_key, version, request))
             else:
                 response = await _enclosed(channel, api_key, version, request, client)
         except ChannelClosed as error:
@@ -75,7 +75,7 @@ async def _enclosed(
     from minikafka.broker.envelope import opened_response, wrap_request
 
     envelope = wrap_request(api_key, version, request, client)
-    response = await settled(channel.request(ApiKey.ENVELOPE, 0, envelope))
+    response = await wait_for(channel.request(ApiKey.ENVELOPE, 0, envelope))
     if has_error(response, ErrorCode.NOT_CONTROLLER):
         return response
     return opened_response(api_key, version, response)

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from minikafka.broker.net.channel import Channel, ChannelClosed
-from minikafka.broker.purgatory import Condition, settled
+from minikafka.broker.purgatory import Condition, wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -260,14 +260,14 @@ class BrokerLifecycle:
         services = self._services
         pending = channel.request(key, version, build_request(key, version, shape()))
         if self._interval_ms == self._timeout_ms:
-            return await settled(pending)
+            return await wait_for(pending)
         # The session may be shorter than the timeout, so heartbeats must continue meanwhile.
         controller_id = services.metadata.controller_id
         responded = Condition(self)
         pending.on_done(lambda _: responded.wake())
         while True:
             deadline_ms = self._deadline(self._interval_ms)
-            await settled(
+            await wait_for(
                 services.purgatory.wait(lambda: pending.done, [responded], deadline_ms)
             )
             if pending.done:

@@ -172,7 +172,7 @@ class Purgatory:
         Cancellation: safe.
         """
         deadline_ms = self._clock.monotonic_ms() + pause_ms
-        await settled(self.wait(lambda: False, (), deadline_ms))
+        await wait_for(self.wait(lambda: False, (), deadline_ms))
 
     def rearm(
         self, alarm: Alarm | None, deadline_ms: int | None, action: Callable[[], None]
@@ -258,7 +258,7 @@ class _Predicate(Delayed):
         self._answer.set(False)
 
 
-async def settled(deferred: Deferred[T]) -> T:
+async def wait_for(deferred: Deferred[T]) -> T:
     """Wait for `deferred` and return its value, or raise its error.
 
     Cancellation: safe at any point; the value is lost.

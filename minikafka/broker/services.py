@@ -15,7 +15,7 @@ from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.net.channel import Channel
 from minikafka.broker.net.network import Network
 from minikafka.broker.net.turns import Turns
-from minikafka.broker.purgatory import Condition, Purgatory, settled
+from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -69,7 +69,7 @@ class MetadataView:
         Returns:
             False if the deadline came first.
         """
-        return await settled(
+        return await wait_for(
             self._purgatory.wait(lambda: predicate(self.image), [self.changed], deadline_ms)
         )
 
@@ -81,7 +81,7 @@ class MetadataView:
         Args:
             other_than: a controller that does not count, because it has failed.
         """
-        return await settled(
+        return await wait_for(
             self._purgatory.wait(
                 lambda: self.controller_id not in (None, other_than),
                 [self.controller_changed],

@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.broker.broker import incarnation_id
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for as settled
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_hosting import Disks, LocalHosting

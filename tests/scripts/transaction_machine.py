@@ -159,8 +159,8 @@ class TransactionMachine:
 
     def _settle(self, decision: Decision[Any]) -> list[str]:
         self.machine.commit(decision.records)
-        if decision.settled is not None:
-            decision.settled(ErrorCode.NONE, self._now())
+        if decision.on_commit is not None:
+            decision.on_commit(ErrorCode.NONE, self._now())
         return _say_answer(decision.result) + self._say_owed()
 
     def _say_owed(self) -> list[str]:

@@ -22,7 +22,7 @@ from minikafka.broker.coordinators.transaction_registry import TransactionCoordi
 from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
 from minikafka.broker.memory_limit import MemoryLimit
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Condition, Purgatory, settled
+from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_state import ShareGroupState
@@ -440,7 +440,7 @@ class BrokerStub:
             if asyncio.iscoroutine(value):
                 value = await value
             elif isinstance(value, Deferred):
-                value = await settled(value)
+                value = await wait_for(value)
         except KafkaError as error:
             assert registration.on_error is not None
             value = registration.on_error(request, error, version)

@@ -19,7 +19,7 @@ from msgspec import structs
 
 from minikafka.broker.apis.registry import CloseConnection, Registration
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import Alarm, Condition, settled
+from minikafka.broker.purgatory import Alarm, Condition, wait_for
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, Injection, PartError
 from minikafka.broker.requests.request_parts import Part, parts_of, without
@@ -163,7 +163,7 @@ class FaultInjector:
                 faulty.injection.dropped = fault.rule
         now_ms = self._broker.clock.monotonic_ms()
         late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
-        value = await settled(self._effect(late))
+        value = await wait_for(self._effect(late))
         await self._wait(faulty.injection, after=True)
         return value
 
@@ -172,7 +172,7 @@ class FaultInjector:
         if delay_s:
             await self._broker.purgatory.pause(round(delay_s * 1000))
         for fault in injection.holding(after=after):
-            await settled(self._released(fault))
+            await wait_for(self._released(fault))
 
     def _released(self, fault: ActiveFault) -> Deferred[bool]:
         """Return a value that is set at the end of a hold."""

@@ -42,7 +42,7 @@ from minikafka.broker.coordinators.transaction_verification import (
     Unverified,
 )
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Delayed, settled
+from minikafka.broker.purgatory import Delayed, wait_for
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -93,7 +93,7 @@ class _Awaited:
         self.required_offset = required_offset
         self.result = result
 
-    def settled(self) -> bool:
+    def is_complete(self) -> bool:
         """Return True, and fill in the result, if the outcome is known."""
         leader = self.partition.leader
         if leader is not self.leader:
@@ -125,7 +125,7 @@ class _DelayedProduce(Delayed):
         self.answer: Deferred[ProduceResponse] = Deferred()
 
     def try_complete(self) -> bool:
-        self._awaited = [awaited for awaited in self._awaited if not awaited.settled()]
+        self._awaited = [awaited for awaited in self._awaited if not awaited.is_complete()]
         if self._awaited:
             return False
         self.answer.set(self.response)
@@ -225,7 +225,7 @@ async def _in_turn(
     finally:
         context.broker.verifier.leave(transactional_id, mine)
     if isinstance(answer, Deferred):
-        response: ProduceResponse = await settled(answer)
+        response: ProduceResponse = await wait_for(answer)
         return response
     return answer
 
@@ -257,10 +257,10 @@ def _produce(
         if refused:
             raise CloseConnection("a batch with acks=0 was rejected")
         return None
-    unsettled = [item for item in awaited if not item.settled()]
-    if not unsettled:
+    incomplete = [item for item in awaited if not item.is_complete()]
+    if not incomplete:
         return response
-    operation = _DelayedProduce(unsettled, response)
+    operation = _DelayedProduce(incomplete, response)
     context.broker.purgatory.watch(
         operation,
         [item.partition.high_watermark_moved for item in awaited],

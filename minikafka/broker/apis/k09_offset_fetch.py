@@ -25,7 +25,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import (
     NO_LEADER_EPOCH,
@@ -117,7 +117,7 @@ async def _of_group(
         context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.of(group_id)
         if stable:
-            offsets = await settled(coordinator.read_stable(query))
+            offsets = await wait_for(coordinator.read_stable(query))
         else:
             offsets = coordinator.read(query)
     except KafkaError as error:

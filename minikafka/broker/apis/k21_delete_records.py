@@ -18,7 +18,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.replicas import record_deletion
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -88,7 +88,7 @@ async def _finish(
     if isinstance(waiting, ErrorCode):
         return _result(index, waiting)
     try:
-        return _result(index, ErrorCode.NONE, await settled(waiting))
+        return _result(index, ErrorCode.NONE, await wait_for(waiting))
     except KafkaError as error:
         leader = context.broker.replicas.partition(partition)
         if error.code is ErrorCode.REQUEST_TIMED_OUT and leader is not None and leader.leader:

@@ -21,7 +21,7 @@ from typing import Any
 from minikafka.broker.apis.group_requests import unknown_partitions
 from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
@@ -127,8 +127,8 @@ async def _change_or_check(
             verified = transactions.of(key).read_stable(
                 lambda each: each.verify_partitions(command)
             )
-            return await settled(verified)
-        await settled(
+            return await wait_for(verified)
+        await wait_for(
             transactions.write(key, lambda each, now: each.add_partitions(command, now))
         )
     except KafkaError as error:

@@ -16,7 +16,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -41,7 +41,7 @@ async def add_offsets_to_txn(request: Any, context: RequestContext) -> Shape:
         ProducerIdentity(request.producer_id, request.producer_epoch),
         (partition,),
     )
-    await settled(
+    await wait_for(
         context.broker.transactions.write(
             command.transactional_id, lambda machine, now: machine.add_partitions(command, now)
         )

@@ -21,7 +21,7 @@ from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.deferred import Deferred, mapped
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId, TopicPartition
@@ -161,4 +161,4 @@ def _write_marker(
 
 
 async def _code(answer: Deferred[ErrorCode] | ErrorCode) -> ErrorCode:
-    return answer if isinstance(answer, ErrorCode) else await settled(answer)
+    return answer if isinstance(answer, ErrorCode) else await wait_for(answer)

@@ -24,7 +24,7 @@ from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_runner import coordinator_error
 from minikafka.broker.coordinators.transaction_verification import unverified
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import CommitOffsets, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -69,7 +69,7 @@ async def _commit(
         answer = groups.write(
             command.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
         )
-        return await settled(answer)
+        return await wait_for(answer)
     except KafkaError as error:
         if error.code in _TOO_LARGE:
             raise KafkaError(ErrorCode.INVALID_COMMIT_OFFSET_SIZE) from error

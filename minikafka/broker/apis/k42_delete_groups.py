@@ -15,7 +15,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -45,7 +45,7 @@ async def _delete(group_id: str, context: RequestContext) -> ErrorCode:
     try:
         context.require(Operation.DELETE, ResourceType.GROUP, group_id)
         await context.broker.share_groups.delete_state(group_id)
-        [(_, error)] = await settled(
+        [(_, error)] = await wait_for(
             context.broker.groups.write(
                 group_id, lambda coordinator, now: coordinator.delete_groups((group_id,))
             )

@@ -17,7 +17,7 @@ from typing import Any
 from minikafka.broker.apis.registry import REGISTERED, api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.envelope import ForwardedRequest, enclosed_response, unwrap_request
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.session import Session
@@ -63,7 +63,7 @@ async def _response(forwarded: ForwardedRequest, context: RequestContext) -> Any
     try:
         result = registration.handler(forwarded.request, own)
         if isinstance(result, Deferred):
-            return await settled(result)
+            return await wait_for(result)
         return result if isinstance(result, Mapping) else await result
     except KafkaError as error:
         if registration.on_error is None:

@@ -16,7 +16,7 @@ from typing import Any
 from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionMetadata
@@ -57,7 +57,7 @@ async def _described(transactional_id: str, context: RequestContext) -> Shape:
         return _refused(transactional_id, ErrorCode.INVALID_REQUEST)
     try:
         coordinator = context.broker.transactions.of(transactional_id)
-        known = await settled(
+        known = await wait_for(
             coordinator.read_stable(lambda machine: machine.describe(transactional_id))
         )
     except KafkaError as error:

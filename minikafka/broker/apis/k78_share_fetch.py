@@ -37,7 +37,7 @@ from minikafka.broker.apis.share_requests import (
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_targets import is_unknown
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_fetch import (
     ShareFetch,
     ShareFetchLimits,
@@ -111,7 +111,7 @@ async def _session(request: Any, context: RequestContext) -> ShareSession | None
     except KafkaError:
         # The client retries at once, so delay the error as long as an empty fetch.
         deadline_ms = context.received_ms + to_ms(request.max_wait)
-        await settled(context.broker.purgatory.wait(lambda: False, [], deadline_ms))
+        await wait_for(context.broker.purgatory.wait(lambda: False, [], deadline_ms))
         raise
 
 
@@ -165,7 +165,7 @@ async def _fetch(
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.waits_for(), deadline_ms)
-    found = await settled(fetch.answer)
+    found = await wait_for(fetch.answer)
     if context.connection_id:  # by now the partitions have their start offsets
         broker.clients.note_fetch(context.connection_id, context.client_id, session.places)
     return [*found, *unknown]

@@ -23,7 +23,7 @@ from typing import Any
 
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
@@ -58,7 +58,7 @@ async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
         return leadership is None or leadership.has_caught_up((voter.voter_id, directory_id))
 
     waits_for = [quorum.fetched, context.broker.metadata.controller_changed]
-    await settled(broker.purgatory.wait(caught_up, waits_for, deadline_ms))
+    await wait_for(broker.purgatory.wait(caught_up, waits_for, deadline_ms))
     if not caught_up():
         raise KafkaError(
             ErrorCode.REQUEST_TIMED_OUT, f"Node {voter.voter_id} has not caught up in time."

@@ -32,7 +32,7 @@ from minikafka.broker.apis.streams_requests import (
     create_internal_topics,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.records.streams_group_records import (
     CopartitionGroup,
@@ -90,7 +90,7 @@ async def streams_group_heartbeat(request: Any, context: RequestContext) -> Shap
         gets_tag_status=context.api_version >= 1,
     )
     note_member(context, request.group_id, request.member_id)
-    answer = await settled(
+    answer = await wait_for(
         context.broker.groups.write(
             request.group_id,
             lambda coordinator, now: coordinator.streams_heartbeat(command, now),

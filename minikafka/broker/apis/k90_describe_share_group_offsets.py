@@ -24,7 +24,7 @@ from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.persister import ShareSummary
 from minikafka.core.base.errors import ErrorCode, KafkaError, described
@@ -155,7 +155,7 @@ async def _latest_offset(services: BrokerServices, place: TopicPartition) -> Off
     request = build_request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
     channel = services.channels.to(state.leader, "latest-offset")
     try:
-        answer: Any = await settled(
+        answer: Any = await wait_for(
             channel.request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, request)
         )
     except ChannelClosed as error:

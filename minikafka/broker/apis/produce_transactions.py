@@ -12,7 +12,7 @@ from minikafka.broker.coordinators.transaction_verification import (
     unverified,
 )
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -112,7 +112,7 @@ async def verified_transactions(
     if asked:
         refusals |= await _verified(transactional_id, asked, context)
     if earlier is not None:
-        await settled(earlier)
+        await wait_for(earlier)
     for each in asked if context.api_version < ADDS_FROM else ():
         try:
             each.check()

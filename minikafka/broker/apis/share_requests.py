@@ -10,7 +10,7 @@ from msgspec.structs import asdict
 from minikafka.broker.apis.leader_hints import current_leader, endpoints
 from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_group_config import record_lock_duration_ms
 from minikafka.broker.shares.share_sessions import Place, SessionKey
 from minikafka.core.base.deferred import Deferred
@@ -86,7 +86,7 @@ async def acknowledged(
     errors: dict[Place, KafkaError | None] = {}
     for place, answer in asked:
         try:
-            await settled(answer)
+            await wait_for(answer)
         except KafkaError as error:
             errors[place] = error
         else:

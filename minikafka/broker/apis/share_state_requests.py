@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from minikafka.broker.apis.registry import ErrorShape, error_fields
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import KafkaError
@@ -67,7 +67,7 @@ async def answer_each(
     results: list[tuple[object, Shape]] = []
     for topic_id, each, answer in asked:
         try:
-            found = await settled(answer)
+            found = await wait_for(answer)
         except KafkaError as error:
             results.append((topic_id, _result(each.partition, error, blank)))
         else:

@@ -119,8 +119,8 @@ class _Write(Delayed):
         if self.done:
             return
         self.finish()
-        if self._decision.settled is not None:
-            self._decision.settled(error, self._now())
+        if self._decision.on_commit is not None:
+            self._decision.on_commit(error, self._now())
         if error is ErrorCode.NONE:
             self._answer.set(self._decision.result)
         else:
@@ -311,8 +311,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _append_or_wait(self, decision: Decision[T], answer: Deferred[T]) -> None:
         if not decision.records:
             if not self._waiting:
-                if decision.settled is not None:
-                    decision.settled(ErrorCode.NONE, self._now())
+                if decision.on_commit is not None:
+                    decision.on_commit(ErrorCode.NONE, self._now())
                 answer.set(decision.result)
             else:
                 self._wait(decision, self._waiting[-1].end_offset, answer)
@@ -321,11 +321,11 @@ class CoordinatorRunner(Watcher, Generic[C]):
             end_offset = self._append(decision.records, decision.producer)
         except KafkaError as refusal:
             error = coordinator_error(refusal.code)
-            if decision.settled is not None:
-                decision.settled(error, self._now())
+            if decision.on_commit is not None:
+                decision.on_commit(error, self._now())
             answer.fail(KafkaError(error))
             return
-        if decision.settled is None or decision.replays:
+        if decision.on_commit is None or decision.replays:
             self.coordinator.replay(decision.records)
         self._wait(decision, end_offset, answer)
         # If the leader is the only in-sync replica, this commits the records and calls `on_wake`.

@@ -13,7 +13,7 @@ from typing import Any
 
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -79,7 +79,7 @@ class MarkerSender:
         """Let the coordinator complete the transaction; return False if that must be tried again."""
         owed = self._owed
         try:
-            await settled(
+            await wait_for(
                 self._coordinated.write(lambda machine, now: machine.complete(owed, now))
             )
         except KafkaError as error:
@@ -118,7 +118,7 @@ async def _outcomes(
     partitions: Sequence[TopicPartition], answer: Deferred[Any]
 ) -> dict[TopicPartition, MarkerOutcome]:
     try:
-        response = await settled(answer)
+        response = await wait_for(answer)
     except (ChannelClosed, KafkaError):
         return dict.fromkeys(partitions, MarkerOutcome.AGAIN)
     return {

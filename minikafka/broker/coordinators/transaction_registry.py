@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, TypeVar
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.forwarding import forward
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.decisions import Decision, Moment
@@ -57,7 +57,7 @@ class ProducerIds:
             if self._refill is None:
                 self._refill = self._services.work.spawn(self._allocate())
                 self._refill.on_done(self._refilled)
-            await settled(waiter)
+            await wait_for(waiter)
         self._next += 1
         return self._next - 1
 
@@ -141,4 +141,4 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         except ProducerIdNeeded:
             producer_id = await self._producer_ids.next()
             answer = self.write(key, lambda machine, now: decide(machine, producer_id, now))
-        return await settled(answer)
+        return await wait_for(answer)

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from minikafka.broker.coordinators.transaction_registry import TransactionCoordinatorRegistry
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import Channels
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -186,7 +186,7 @@ class TransactionVerifier:
             ApiKey.ADD_PARTITIONS_TO_TXN, _ADD_VERSION, {"transactions": [transaction]}
         )
         channel = self._channels.to(coordinator_id, "verification")
-        answer = await settled(
+        answer = await wait_for(
             channel.request(ApiKey.ADD_PARTITIONS_TO_TXN, _ADD_VERSION, request)
         )
         if answer.error_code:

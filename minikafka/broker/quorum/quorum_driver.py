@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Condition, settled
+from minikafka.broker.purgatory import Condition, wait_for
 from minikafka.broker.quorum.applied_metadata import AppliedMetadata
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.quorum.quorum_fetcher import QuorumFetcher
@@ -129,7 +129,7 @@ class QuorumDriver:
         deadline_ms = (
             services.clock.monotonic_ms() + services.config.controller_quorum_request_timeout_ms
         )
-        await settled(
+        await wait_for(
             services.purgatory.wait(
                 lambda: self._sender.idle, [self._sender.answered], deadline_ms
             )
@@ -196,7 +196,7 @@ class QuorumDriver:
         def deposed() -> bool:
             return machine.epoch != epoch or not machine.is_leader
 
-        applied = await settled(
+        applied = await wait_for(
             services.purgatory.wait(
                 lambda: valid() or deposed(),
                 [services.metadata.changed, self._services.metadata.controller_changed],
@@ -244,7 +244,7 @@ class QuorumDriver:
         self.carry(machine.take_effects())
         if not until_committed:
             return
-        await settled(
+        await wait_for(
             services.purgatory.wait(
                 lambda: self._services.metadata.image.offset > offset or machine.epoch != epoch,
                 [services.metadata.changed, self._services.metadata.controller_changed],

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from itertools import chain, takewhile
 
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.replica_fetcher import FETCH_VERSION
 from minikafka.broker.services import BrokerServices
@@ -91,7 +91,7 @@ async def fetch_copies(
         asked[partition.topic_id, index] = partition
     request = FetchRequest(replica_id=services.node_id, topics=list(topics.values()))
     channel = services.channels.to(broker_id, "repair", config.broker_session_timeout_ms)
-    response = await settled(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
+    response = await wait_for(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
     return {
         asked[topic.topic_id, fetched.index]: fetched
         for topic in response.topics

@@ -12,7 +12,7 @@ from typing import Any
 from minikafka.broker.forwarding import forward
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.persister import back_off
 from minikafka.broker.shares.share_group_config import share_group_config
@@ -160,7 +160,7 @@ class DeadLetters:
             channel = self._services.channels.to(state.leader, _CHANNEL)
             try:
                 version = ApiKey.PRODUCE.max
-                answer: Any = await settled(channel.request(ApiKey.PRODUCE, version, request))
+                answer: Any = await wait_for(channel.request(ApiKey.PRODUCE, version, request))
             except ChannelClosed as lost:
                 error = lost
                 continue

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
@@ -190,4 +190,4 @@ class Persister:
         self, broker_id: BrokerId, api_key: ApiKey, version: int, request: object
     ) -> Any:
         channel = self._services.channels.to(broker_id, "share-state")
-        return await settled(channel.request(api_key, version, request))
+        return await wait_for(channel.request(api_key, version, request))

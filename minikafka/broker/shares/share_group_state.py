@@ -14,7 +14,7 @@ from typing import TypeVar
 
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_sessions import Place
 from minikafka.core.base.decisions import Decision
@@ -68,7 +68,7 @@ class ShareGroupState:
         return mapped(answer, go_on)
 
     async def _write(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
-        return await settled(
+        return await wait_for(
             self._groups.write(group_id, lambda coordinator, _: decide(coordinator.table))
         )
 
@@ -80,7 +80,7 @@ class ShareGroupState:
             )
             for place in pairs_of(found.initialize)
         }
-        results = {place: await self._tried(settled(each)) for place, each in asked.items()}
+        results = {place: await self._tried(wait_for(each)) for place, each in asked.items()}
         await self._note(group_id, results)
 
     async def _note(self, group_id: str, results: Mapping[Place, KafkaError | None]) -> None:

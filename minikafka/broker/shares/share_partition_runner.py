@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Alarm, Condition, settled
+from minikafka.broker.purgatory import Alarm, Condition, wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.dead_letters import DeadLetters
 from minikafka.broker.shares.persister import Persister
@@ -131,7 +131,7 @@ class SharePartitionRunner:
             services = self._services
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
             is_over = partial(_is_over, former)
-            await settled(services.purgatory.wait(is_over, [former.changed], deadline_ms))
+            await wait_for(services.purgatory.wait(is_over, [former.changed], deadline_ms))
         self._former = None
         if self.dropped:
             self._end()

@@ -24,19 +24,19 @@ class Decision(Struct, Generic[T], frozen=True):
     """Records to append in one batch, and the result that is valid after they are committed.
 
     Without records nothing changes, and the result is valid at once. By default the caller
-    replays the records into the machine as soon as they are in the log. With `settled` it does
-    not, because the machine has already changed its state, or does so in `settled`. With
-    `settled` and `replays` the caller does both.
+    replays the records into the machine as soon as they are in the log. With `on_commit` it does
+    not, because the machine has already changed its state, or does so in `on_commit`. With
+    `on_commit` and `replays` the caller does both.
 
     Attributes:
-        settled: called once: with NONE after the records are committed, or with the error that
+        on_commit: called once: with NONE after the records are committed, or with the error that
             prevented it.
         producer: id and epoch of the producer, if the records belong to a transaction.
     """
 
     records: tuple[Any, ...]
     result: T
-    settled: Callable[[ErrorCode, Moment], None] | None = None
+    on_commit: Callable[[ErrorCode, Moment], None] | None = None
     replays: bool = False
     producer: tuple[ProducerId, int] | None = None
 

@@ -39,18 +39,18 @@ def fence_members(
     if isinstance(group, ConsumerGroup) and may_downgrade(table, group, gone):
         converted = classic_records(table, group, gone, now)
 
-    def settled(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
             _expect_again(table, group_id, gone, then)
         elif converted is not None:
             classic_resumes(table, group_id, then)
 
     if converted is not None:
-        return Decision(converted, answer, settled, replays=True)
+        return Decision(converted, answer, on_commit, replays=True)
     for member_id in gone:
         for kind in ("session", "revocation", "member-join", "member-sync"):
             table.timers.cancel((kind, group_id, member_id))
-    return Decision(group.fencing(gone, table.topics), answer, settled, replays=True)
+    return Decision(group.fencing(gone, table.topics), answer, on_commit, replays=True)
 
 
 def _expect_again(

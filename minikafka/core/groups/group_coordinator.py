@@ -2,8 +2,8 @@
 
 It has no I/O. Commands, time and random numbers are arguments, and the results are decisions. The
 caller appends the records of a decision to the partition and passes them to `replay`, except if the
-decision has `settled`. After the commit, the caller calls `commit` and `settled`. If a response has
-to wait for other members, the coordinator sets it through the `Deferred` argument of the command.
+decision has `on_commit`. After the commit, the caller calls `commit` and `on_commit`. If a response
+has to wait for other members, the coordinator sets it through the command's `Deferred` argument.
 Counterpart: GroupCoordinatorShard, GroupMetadataManager, OffsetMetadataManager. KIP-62, KIP-211,
 KIP-229.
 

@@ -57,7 +57,7 @@ def reassigned(partition: PartitionImage, target: tuple[BrokerId, ...]) -> Assig
     )
 
 
-def settled(
+def maybe_complete_reassignment(
     partition: PartitionImage, assignment: Assignment | None, isr: tuple[BrokerId, ...]
 ) -> tuple[PartitionImage, tuple[BrokerId, ...]]:
     """Return `partition` with its next replicas, and the ISR that belongs to them.

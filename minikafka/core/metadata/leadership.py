@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicId
-from minikafka.core.metadata.assignments import Assignment, settled
+from minikafka.core.metadata.assignments import Assignment, maybe_complete_reassignment
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
@@ -169,7 +169,7 @@ def change_partition(
     Returns:
         None if nothing changes.
     """
-    target, isr = settled(partition, assignment, isr)
+    target, isr = maybe_complete_reassignment(partition, assignment, isr)
     elr = eligible_leader_replicas(target, isr, min_isr, unclean_shutdown)
     leader, was_unclean = elect(
         target, isr, is_alive, elr=elr, unclean=unclean, preferred=preferred

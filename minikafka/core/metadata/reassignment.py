@@ -1,9 +1,9 @@
 """Starts and cancels reassignments of partitions.
 
 Pure functions on an image. A reassignment starts with a record that adds the new replicas, and
-ends with the record that adds the last of them to the ISR (`assignments.settled`). A new target
-replaces the previous one. Counterpart: the reassignment parts of ReplicationControlManager;
-KIP-455, KIP-860.
+ends with the record that adds the last of them to the ISR
+(`assignments.maybe_complete_reassignment`). A new target replaces the previous one.
+Counterpart: the reassignment parts of ReplicationControlManager; KIP-455, KIP-860.
 """
 
 from __future__ import annotations

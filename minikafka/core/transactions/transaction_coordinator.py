@@ -239,8 +239,8 @@ class TransactionCoordinator:
         """Return the decision; until it is settled, the transactional id accepts no other step."""
         self._pending[transactional_id] = None
         record = TransactionRecord(transactional_id, after)
-        settled = partial(self._settled, (transactional_id,))
-        return Decision((record,), answer, settled, replays=True)
+        on_commit = partial(self._settled, (transactional_id,))
+        return Decision((record,), answer, on_commit, replays=True)
 
     def _settled(self, transactional_ids: Sequence[str], error: ErrorCode, now: Moment) -> None:
         for transactional_id in transactional_ids:

@@ -130,7 +130,7 @@ def _tells_leaders_of_some(real: Any, group: Any, member_id: str) -> Any:
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
 def _believes_before_writing(real: Any, self: Any, decision: Any, answer: Any) -> None:
-    if decision.settled is None:
+    if decision.on_commit is None:
         self.coordinator.commit(decision.records)
     real(self, decision, answer)
 

@@ -150,7 +150,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M16": Mutation(
         "the leader responds to acks=all when it has appended the batch",
         ("R11",),
-        returning(k00_produce._Awaited, "settled", True),
+        returning(k00_produce._Awaited, "is_complete", True),
         ancestor="definition of acks=all",
         tier=1,
     ),

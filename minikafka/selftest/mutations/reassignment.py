@@ -22,7 +22,7 @@ def _keeps_follower_state(real: Any, self: Any, partition: Any, state: Any) -> N
     kept.update(progress)
 
 
-@wrapping(leadership, "settled")
+@wrapping(leadership, "maybe_complete_reassignment")
 def _ends_moves_early(real: Any, partition: Any, assignment: Any, isr: Any) -> Any:
     target, left = real(partition, assignment, isr)
     staying = [each for each in left if each not in target.removing]

@@ -11,7 +11,7 @@ import pytest
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.network import Transport
-from minikafka.broker.purgatory import settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.clean_shutdown import read_clean_shutdown
@@ -199,9 +199,9 @@ async def test_background_task_delivers_its_result_or_exception() -> None:
                 raise ValueError("no")
             return value
 
-        assert await settled(broker(cluster, 1).work.spawn(answer(7))) == 7
+        assert await wait_for(broker(cluster, 1).work.spawn(answer(7))) == 7
         with pytest.raises(ValueError, match="no"):
-            await settled(broker(cluster, 1).work.spawn(answer(-1)))
+            await wait_for(broker(cluster, 1).work.spawn(answer(-1)))
 
 
 @pytest.mark.parametrize("turns", [0, 2])
@@ -213,7 +213,7 @@ async def test_broker_stop_cancels_background_tasks(turns: int) -> None:
         await asyncio.sleep(0)
     await cluster.close()
     with pytest.raises(asyncio.CancelledError):
-        await settled(answer)
+        await wait_for(answer)
 
 
 # --- shutting down ---

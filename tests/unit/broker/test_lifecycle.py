@@ -12,7 +12,7 @@ import pytest
 from minikafka.broker import lifecycle
 from minikafka.broker.lifecycle import BrokerLifecycle
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.purgatory import Condition, Purgatory, settled
+from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.deferred import Deferred
@@ -63,7 +63,7 @@ class Host(BrokerStub):
 
     async def wait(self, predicate: Callable[[MetadataImage], bool], deadline_ms: int) -> bool:
         """Wait as a broker does."""
-        return await settled(
+        return await wait_for(
             self.purgatory.wait(lambda: predicate(self.image), [self.changed], deadline_ms)
         )
 

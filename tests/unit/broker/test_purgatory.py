@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from minikafka.broker.purgatory import Condition, Delayed, Purgatory, Watcher, settled
+from minikafka.broker.purgatory import Condition, Delayed, Purgatory, Watcher, wait_for
 from minikafka.core.base.deferred import Deferred
 from tests.support.manual_loop import ManualLoop
 
@@ -230,16 +230,16 @@ def test_wait_returns_true_when_the_predicate_holds_and_false_on_timeout() -> No
 async def test_awaiting_a_deferred_returns_its_value_or_raises_its_error() -> None:
     ready: Deferred[int] = Deferred()
     ready.set(1)
-    assert await settled(ready) == 1
+    assert await wait_for(ready) == 1
     later: Deferred[int] = Deferred()
     asyncio.get_running_loop().call_soon(later.fail, ValueError("no"))
     with pytest.raises(ValueError, match="no"):
-        await settled(later)
+        await wait_for(later)
 
 
 async def test_deferred_can_be_completed_after_its_waiter_is_cancelled() -> None:
     later: Deferred[int] = Deferred()
-    task = asyncio.create_task(settled(later))
+    task = asyncio.create_task(wait_for(later))
     await asyncio.sleep(0)
     task.cancel()
     with pytest.raises(asyncio.CancelledError):

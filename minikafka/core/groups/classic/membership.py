@@ -129,7 +129,7 @@ def _first_record(join: _Join) -> Decision[None]:
     table, group, answer = join.table, join.group, join.answer
     stored = StoredGroup("", 0, None, None, group.state_timestamp_ms, ())
 
-    def settled(error: ErrorCode, now: Moment) -> None:
+    def on_commit(error: ErrorCode, now: Moment) -> None:
         if error is ErrorCode.NONE:
             return
         members = group.members.values()
@@ -143,7 +143,7 @@ def _first_record(join: _Join) -> Decision[None]:
         if not answer.done:
             answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
 
-    return Decision((GroupMetadata(group.group_id, stored),), None, settled)
+    return Decision((GroupMetadata(group.group_id, stored),), None, on_commit)
 
 
 def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
@@ -274,7 +274,7 @@ def _store_static(
     group, command = join.group, join.command
     assignment = {each.member_id: each.assignment for each in group.members.values()}
 
-    def settled(error: ErrorCode, now: Moment) -> None:
+    def on_commit(error: ErrorCode, now: Moment) -> None:
         if group.members.get(member.member_id) is not member:
             return
         if error is not ErrorCode.NONE:
@@ -290,7 +290,7 @@ def _store_static(
             answer = _with(answer, leader=old_leader or "", members=())
         member.complete_join(answer)
 
-    return Decision((group.record(assignment),), None, settled)
+    return Decision((group.record(assignment),), None, on_commit)
 
 
 def _put_back(
@@ -355,7 +355,7 @@ def leave_group(
         decision = rebalance_or_complete_join(table, group, now)
     else:
         decision = maybe_complete_join(table, group, now)
-    return Decision(decision.records, errors, decision.settled)
+    return Decision(decision.records, errors, decision.on_commit)
 
 
 def _leave(table: GroupTable, group: ClassicGroup, leaving: LeavingMember) -> ErrorCode:

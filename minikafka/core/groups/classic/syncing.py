@@ -77,7 +77,7 @@ def _store_assignment(
     assignment = {member_id: sent.get(member_id, b"") for member_id in group.members}
     generation_id = group.generation_id
 
-    def settled(error: ErrorCode, now: Moment) -> None:
+    def on_commit(error: ErrorCode, now: Moment) -> None:
         # If a member joined before the commit, a new rebalance replaces this assignment.
         if (
             group.state is not GroupState.COMPLETING_REBALANCE
@@ -93,7 +93,7 @@ def _store_assignment(
         send_assignment(table, group, ErrorCode.NONE, now)
         group.transition_to(GroupState.STABLE, now.timestamp_ms)
 
-    return Decision((group.record(assignment),), None, settled)
+    return Decision((group.record(assignment),), None, on_commit)
 
 
 def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:

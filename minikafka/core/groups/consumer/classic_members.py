@@ -101,7 +101,7 @@ def _join(
     if downgrades and holder is not None:
         records += classic_records(table, group, (), now, (holder.member_id, updated))
 
-    def settled(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
             answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
             return
@@ -122,7 +122,7 @@ def _join(
             )
         )
 
-    return Decision(tuple(records), None, settled, replays=True)
+    return Decision(tuple(records), None, on_commit, replays=True)
 
 
 def _member(
@@ -216,7 +216,7 @@ def sync_mixed(
         answer.set(SyncAnswer(refusal.code))
         return NOTHING
 
-    def settled(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
             answer.set(SyncAnswer(error))
             return
@@ -230,7 +230,7 @@ def sync_mixed(
             SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, given)
         )
 
-    return Decision((), None, settled)
+    return Decision((), None, on_commit)
 
 
 def _checked_sync(

@@ -45,15 +45,15 @@ class Timers:
             if not decision.records:
                 return decision
 
-            def settled(error: ErrorCode, then: Moment) -> None:
+            def on_commit(error: ErrorCode, then: Moment) -> None:
                 again = error is not ErrorCode.NONE and not self.is_set(key)
-                if decision.settled is not None:
-                    decision.settled(error, then)
+                if decision.on_commit is not None:
+                    decision.on_commit(error, then)
                 if again:
                     self.schedule_until_taken(key, then.ms + RETRY_MS, action)
 
-            replays = decision.replays or decision.settled is None
-            return Decision(decision.records, None, settled, replays)
+            replays = decision.replays or decision.on_commit is None
+            return Decision(decision.records, None, on_commit, replays)
 
         self.schedule(key, deadline_ms, act)
 

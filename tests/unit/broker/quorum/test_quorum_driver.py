@@ -11,7 +11,7 @@ import pytest
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.net.turns import Turns
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Purgatory, settled
+from minikafka.broker.purgatory import Purgatory, wait_for
 from minikafka.broker.quorum.applied_metadata import LARGE_CHANGE, PARTITIONS_AT_ONCE
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response
@@ -328,5 +328,5 @@ async def test_broker_without_heartbeats_is_fenced_at_its_session_timeout() -> N
         [host.metadata.changed],
         host.clock.monotonic_ms() + 5_000,
     )
-    assert await settled(fenced)
+    assert await wait_for(fenced)
     host.close()

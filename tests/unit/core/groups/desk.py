@@ -171,19 +171,19 @@ class Desk:
 
     def carry_out(self, decision: Decision[T]) -> T:
         """Write, replay and commit the records of a decision, return its answer."""
-        settled = decision.settled or (lambda error, now: None)
+        on_commit = decision.on_commit or (lambda error, now: None)
         if decision.records and self.refuse is not None:
-            settled(self.refuse, self.now)
+            on_commit(self.refuse, self.now)
             raise KafkaError(self.refuse)
         records = _through_bytes(decision.records)
         self.log += records
-        if decision.settled is None or decision.replays:
+        if decision.on_commit is None or decision.replays:
             self.coordinator.replay(records)
 
         def settle(error: ErrorCode) -> None:
             if error is ErrorCode.NONE:
                 self.coordinator.commit(records)
-            settled(error, self.now)
+            on_commit(error, self.now)
             self.coordinator.check_invariants()
 
         if self.held and records:

@@ -8,9 +8,9 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.assignments import (
     Assignment,
     check_replicas,
+    maybe_complete_reassignment,
     reassigned,
     reverted,
-    settled,
 )
 from minikafka.core.metadata.image_parts import PartitionImage
 from tests.unit.core.metadata.clusters import Cluster
@@ -49,7 +49,7 @@ def test_second_reassignment_removes_replicas_added_by_the_first() -> None:
 def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> None:
     """Kafka 4.4 does the same, even when all replicas are in sync."""
     moving = _partition((1, 2, 3), (1, 3), adding=(2, 3))
-    target, _ = settled(moving, reassigned(moving, (1, 3)), (1, 2, 3))
+    target, _ = maybe_complete_reassignment(moving, reassigned(moving, (1, 3)), (1, 2, 3))
     assert Assignment.of(target) == Assignment((1, 3, 2), (2, 3), (2,))
 
 
@@ -74,7 +74,7 @@ def test_reassignment_completes_when_the_added_replica_is_in_sync(
 ) -> None:
     """A replica that the move does not change can be out of sync."""
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
-    target, left = settled(moving, None, isr)
+    target, left = maybe_complete_reassignment(moving, None, isr)
     if ends:
         assert Assignment.of(target) == Assignment((1, 2, 4))
         assert set(left) == set(isr) - {3}
@@ -88,13 +88,13 @@ def test_reassignment_to_fewer_replicas_waits_for_every_target(
 ) -> None:
     """Otherwise it would trade two in-sync replicas for one (KAFKA-15665)."""
     moving = _partition((1, 4, 2, 3), (2, 3), adding=(4,), removing=(2, 3))
-    target, _ = settled(moving, None, isr)
+    target, _ = maybe_complete_reassignment(moving, None, isr)
     assert Assignment.of(target).in_progress is not ends
 
 
 def test_isr_change_without_a_reassignment_keeps_the_replicas() -> None:
     resting = _partition((1, 2, 3), (1, 2))
-    assert settled(resting, None, (1, 2, 3)) == (resting, (1, 2, 3))
+    assert maybe_complete_reassignment(resting, None, (1, 2, 3)) == (resting, (1, 2, 3))
 
 
 def test_cancelled_reassignment_restores_the_original_replicas() -> None:

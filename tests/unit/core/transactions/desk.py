@@ -74,8 +74,8 @@ class Desk:
         """Let what was written be committed, or fail."""
         if error is ErrorCode.NONE:
             self.machine.commit(decision.records)
-        if decision.settled is not None:
-            decision.settled(error, self.now)
+        if decision.on_commit is not None:
+            decision.on_commit(error, self.now)
 
     def do(self, decision: Decision[T]) -> T:
         """Write and commit a decision; return its answer."""

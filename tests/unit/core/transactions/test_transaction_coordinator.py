@@ -170,8 +170,8 @@ def test_prepare_record_committed_after_its_timeout_still_gets_markers() -> None
     desk.add(producer)
     decision = desk.decide_end(producer, committed=True)
     desk.write(decision)
-    assert decision.settled is not None
-    decision.settled(ErrorCode.COORDINATOR_NOT_AVAILABLE, desk.now)
+    assert decision.on_commit is not None
+    decision.on_commit(ErrorCode.COORDINATOR_NOT_AVAILABLE, desk.now)
     assert refusal(lambda: desk.end(producer, committed=False)) is BUSY
     desk.machine.commit(decision.records)
     assert desk.owed().committed

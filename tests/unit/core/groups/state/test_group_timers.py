@@ -68,9 +68,9 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
     def fail_at(now_ms: int) -> None:
         action = timers.take_due(now_ms)
         assert action is not None
-        settled = action(Moment(now_ms, 0)).settled
-        assert settled is not None
-        settled(ErrorCode.NOT_ENOUGH_REPLICAS, Moment(now_ms, 0))
+        on_commit = action(Moment(now_ms, 0)).on_commit
+        assert on_commit is not None
+        on_commit(ErrorCode.NOT_ENOUGH_REPLICAS, Moment(now_ms, 0))
 
     timers.schedule_until_taken(("k",), 5, lambda now: Decision(("record",), None))
     fail_at(5)
@@ -80,8 +80,8 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
     assert action is not None
     decision = action(Moment(5 + 2 * RETRY_MS, 0))
     timers.schedule(("k",), 9_999, noting([], "other"))
-    assert decision.settled is not None
-    decision.settled(ErrorCode.NOT_ENOUGH_REPLICAS, Moment(5 + 2 * RETRY_MS, 0))
+    assert decision.on_commit is not None
+    decision.on_commit(ErrorCode.NOT_ENOUGH_REPLICAS, Moment(5 + 2 * RETRY_MS, 0))
     assert timers.next_deadline_ms() == 9_999
 
 
@@ -93,7 +93,7 @@ def test_timer_is_not_retried_after_a_successful_or_empty_write() -> None:
     assert action is not None
     decision = action(Moment(5, 0))
     assert decision.replays
-    assert decision.settled is not None
-    decision.settled(ErrorCode.NONE, Moment(5, 0))
+    assert decision.on_commit is not None
+    decision.on_commit(ErrorCode.NONE, Moment(5, 0))
     due(timers, 5)
     assert timers.next_deadline_ms() is None
