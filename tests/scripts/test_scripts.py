@@ -6,18 +6,25 @@ from pathlib import Path
 
 import pytest
 
+from tests.scripts.quorum_machine import ScriptedQuorum
 from tests.scripts.replication_machine import ReplicationMachine
 from tests.scripts.transaction_machine import TransactionMachine
 from tests.support.golden import Command, check_script
 
 HERE = Path(__file__).parent
 SCRIPTS = sorted((HERE / "replication").glob("*.txt"))
+ELECTIONS = sorted((HERE / "quorum").glob("*.txt"))
 TRANSACTIONS = sorted((HERE / "transactions").glob("*.txt"))
 
 
 @pytest.mark.parametrize("path", SCRIPTS, ids=[path.stem for path in SCRIPTS])
 def test_replication_matches_its_golden_script(path: Path) -> None:
     check_script(path, ReplicationMachine().run)
+
+
+@pytest.mark.parametrize("path", ELECTIONS, ids=[path.stem for path in ELECTIONS])
+def test_quorum_election_matches_its_script(path: Path) -> None:
+    check_script(path, ScriptedQuorum().play)
 
 
 @pytest.mark.parametrize("path", TRANSACTIONS, ids=[path.stem for path in TRANSACTIONS])

@@ -125,4 +125,7 @@ Where to find the code
     epochs.py, state_store.py      the current epoch and vote, and their file
     log_keeper.py, snapshots.py    appends, truncations and snapshots
     voters.py, voter_changes.py    the voters, and the checks of a change
+
+The scripts in `tests/scripts/quorum/` show two elections message by message: an ordinary one,
+and one in which a voter with a stale log is rejected.
 """
