@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.broker.broker import incarnation_id
-from minikafka.broker.purgatory import wait_for as settled
+from minikafka.broker.purgatory import wait_for
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_hosting import Disks, LocalHosting
@@ -406,7 +406,7 @@ class Snapshots:
         runners = self._group_runners()
         await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
-            await settled(runner.end_sessions({*members}))
+            await wait_for(runner.end_sessions({*members}))
             runner.end_on_newcomer({*self._provisional}, members)
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
