@@ -172,6 +172,7 @@ class PlayedEpisode(Struct):
         not_covered: why the planned fault did not take place, if that is known.
         repeated: the records that had too many results at its end, if another episode could follow.
         outage: the sink that was down, the seconds, and True if the program gave up in that time.
+        has_failed_write: True if a write failed, or if the program reported an error during a hold.
         has_suspicion: True if a commit passed a record without a result, and no kill was allowed.
         is_complete: False if a kill came before the planned fault, which is still due.
         output: the last lines that the program had printed at the fault.
@@ -183,6 +184,7 @@ class PlayedEpisode(Struct):
     not_covered: str = ""
     repeated: list[str] = []
     outage: tuple[str, float, bool] | None = None
+    has_failed_write: bool = False
     has_suspicion: bool = False
     is_complete: bool = True
     output: list[str] = []

@@ -199,7 +199,10 @@ class EpisodeSearch:
 
     def judged_runs(self) -> Iterator[JudgedRun]:
         """Yield the episodes that have ended, with the findings that count."""
-        findings = (f for episode, _ in self._in_order() for f in self._accusations(episode))
+        error_free = (
+            e for e, outcome in self._in_order() if not outcome.report.has_failed_write
+        )
+        findings = (f for episode in error_free for f in self._accusations(episode))
         early = next((finding for finding in findings if finding.cause in EARLY_COMMITS), None)
 
         def with_simplest_cause(finding: Finding) -> Finding:

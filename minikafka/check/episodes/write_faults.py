@@ -40,12 +40,17 @@ _ACTIONS: Mapping[str, Action] = {
 async def disturb_writes(stage: Stage) -> None:
     """Play an episode that has a fate, and add the faults that took place to its report."""
     count = 0
+    errors = stage.run.errors
     if not stage.episode.is_generated or stage.episode.fate == "outage":
         count = await _disturb_detour(stage)
     if stage.episode.name == "kill-before-result":
         # A program that times out quickly would exit before its timer commits the held record.
         await stage.until_commit_is_due(2 * WORK_S)
     count = max(count, await _WriteFault(stage, stage.portions.backlog).cause())
+    is_failing = (
+        stage.episode.fate in ("error", "cut", "outage") or stage.episode.event == "error"
+    )
+    stage.report.has_failed_write = count > 0 and (is_failing or stage.run.errors > errors)
     stage.report.faults[:0] = stage.episode.faults[:count]
 
 
@@ -75,6 +80,8 @@ async def _disturb_detour(stage: Stage) -> int:
     stage.is_ended = False
     stage.has_met = lambda: False
     await stage.until_idle()
+    # A crash at the next fault would repair the loss of a record whose commit is still due.
+    await stage.until(lambda: not run.progress.forwarded(), 2 * (stage.usage.commit_s or 0))
     stage.rule.excuse_earlier_records()
     return count
 
