@@ -55,12 +55,14 @@ async def test_every_listener_accepts_both_addresses_after_faults() -> None:
 
 
 @needs_ipv6
-async def test_port_that_another_program_has_on_ipv6_is_in_use() -> None:
-    """Clients of localhost would otherwise reach either program at random."""
-    with socket.create_server(("::1", 0), family=socket.AF_INET6) as other:
-        cluster = AsyncCluster(1, port=other.getsockname()[1])
-        with pytest.raises(OSError, match="in use"):
-            await cluster.start()
+async def test_cluster_starts_with_a_warning_if_its_port_is_taken_only_on_ipv6(caplog) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as reserved:
+        port = reserved.getsockname()[1]
+        other = socket.create_server(("::1", port), family=socket.AF_INET6)
+    with other:
+        async with AsyncCluster(1, port=port) as cluster:
+            assert await accepting(cluster.bootstrap_servers, BOTH[:1]) == BOTH[:1]
+    assert f"port {port} on ::1" in caplog.text
 
 
 async def test_cluster_starts_without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import errno
+import logging
 import socket
 from collections.abc import Callable
 from contextlib import ExitStack
@@ -21,6 +22,8 @@ BACKLOG = 1024
 
 _PORT_RETRIES_MAX = 20
 """A free port of one address can be in use on the other address."""
+
+logger = logging.getLogger(__name__)
 
 
 async def listen(
@@ -43,7 +46,7 @@ async def listen(
     loop = asyncio.get_running_loop()
     create = partial(loop.create_server, protocol, backlog=BACKLOG, start_serving=accept_now)
     is_simulated = hasattr(loop, "wall_ns")  # a simulated machine has a single address
-    addresses = [host] if is_simulated else _addresses(host)
+    addresses = [host] if is_simulated else _addresses(host, port)
 
     async def bind() -> asyncio.Server:
         if host in ("", "::"):
@@ -70,7 +73,7 @@ def bind_sockets(host: str, port: int) -> list[socket.socket]:
     """Return a socket that does not listen yet for each address of a host; see `listen`."""
     if host in ("", "::"):
         return [all_interfaces(port)]
-    addresses = _addresses(host)
+    addresses = _addresses(host, port)
     for _ in range(0 if port else _PORT_RETRIES_MAX):
         try:
             return _bind_all(addresses, port)
@@ -103,10 +106,28 @@ def _free_port(host: str) -> int:
     return port
 
 
-def _addresses(host: str) -> list[str]:
+def _addresses(host: str, port: int) -> list[str]:
     if host.lower() not in ("127.0.0.1", "localhost"):
         return [host]
-    return ["127.0.0.1", "::1"] if has_ipv6_loopback() else ["127.0.0.1"]
+    if not has_ipv6_loopback():
+        return ["127.0.0.1"]
+    if port and not _is_free("::1", port) and _is_free("127.0.0.1", port):
+        logger.warning(
+            "another program uses port %d on ::1, so clients of localhost may reach that program; "
+            "connect to 127.0.0.1, or choose another port",
+            port,
+        )
+        return ["127.0.0.1"]
+    return ["127.0.0.1", "::1"]
+
+
+def _is_free(address: str, port: int) -> bool:
+    try:
+        (probe,) = _bind_all([address], port)
+    except OSError:
+        return False
+    probe.close()
+    return True
 
 
 def has_ipv6_loopback() -> bool:
