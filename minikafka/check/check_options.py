@@ -318,9 +318,7 @@ def read_options(
         values["application"] = name
     elif name is not None:
         values |= _named(name)
-    for option, rival in _RIVALS.items():
-        if given.get(option) is not None:
-            values.pop(rival, None)
+    _drop_rivals(values, given)
     for option, value in given.items():
         if value is not None:
             values[option] = _plain(option, value, "the check")
@@ -342,6 +340,15 @@ def read_options(
         _check_program(options)
         _check_faults(options)
     return options
+
+
+def _drop_rivals(values: dict[str, Any], given: Mapping[str, Any]) -> None:
+    """Remove the stored options that contradict a given one."""
+    if given.get("episode") is not None and given.get("runs") is not None:
+        raise CheckImpossible("--episode runs once: leave out --runs")
+    for option, rival in _RIVALS.items():
+        if given.get(option) is not None:
+            values.pop(rival, None)
 
 
 def _named(name: str) -> dict[str, Any]:

@@ -23,7 +23,7 @@ REASONS: Mapping[str, str] = {
     "log": "printed lines are only counted",
     "batch": "in some results they belong to several records, which depends on the batches",
     "varying-count": "for some records, the number of results differs without faults",
-    "no-id": "in some results they belong to no record and are no total; add --compare all",
+    "no-id": "in some results they belong to no record and are not a total; add --compare all",
     "last-only": "only the last result of each key counts",
     "dead-letter": "a dead letter can change them; this applies only to runs that have a new one",
 }

@@ -102,7 +102,9 @@ def _with_fault(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
         is_shown = any(step in faults for step in steps)
         wanted = [] if is_shown else [s for s in faults if s.at_s <= steps[-1].at_s][-1:]
     else:
-        wanted = faults[:1] + [step for step in faults if step.kind == "killed"][:1]
+        wanted = faults[:1]
+        for kind in ("killed", "rebalanced", "disrupted"):  # the second event of an episode
+            wanted += [step for step in faults if step.kind == kind][:1]
     missing = [step for step in dict.fromkeys(wanted) if step not in steps]
     if not missing:
         return steps

@@ -105,6 +105,18 @@ def test_episode_finds_the_mistake_in_an_error_path(design, episode, loses):
         assert any("was down for" in remark for remark in verdict.remarks)
 
 
+@pytest.mark.long
+def test_input_during_commits_is_not_covered_if_no_commit_was_held():
+    options = {
+        **SERVICE,
+        "results": f"sleep 0.2; {SERVICE['results']}",
+        "runs": None,
+        "jobs": 1,
+    }
+    with pytest.raises(ValueError, match="results that are quick to read"):
+        found([sys.executable, "-c", SINK, "{dir}/db"], **options, episode="steady-input")
+
+
 SINK = """
 import json, os, sqlite3, sys, urllib.request
 from confluent_kafka import Consumer
@@ -307,7 +319,7 @@ def test_check_names_the_cause_of_each_kafkajs_bug(
     finding: tuple[str, AnomalyCause],
 ) -> None:
     """kafkajs commits after each batch, so the time of its commits does not show auto-commit."""
-    assert found([*node_program, mistake], episode=episode) == {finding}
+    assert found([*node_program, mistake], episode=episode, runs=None, jobs=1) == {finding}
 
 
 @pytest.mark.long

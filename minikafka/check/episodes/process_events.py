@@ -105,9 +105,13 @@ async def feed_at_commits(stage: Stage) -> bool:
     commits = run.recorder.usage.commits
     reserve = len(run.feed.left) - stage.spare_count
 
+    has_fed = False
+
     async def feed() -> None:
+        nonlocal has_fed
         count = min(2 * len(stage.usage.located), len(run.feed.left) - reserve)
         if count > 0:
+            has_fed = True
             await run.feed.write(count)
             await asyncio.sleep(STEADY_GAP_S)  # the client fetches them
 
@@ -120,6 +124,9 @@ async def feed_at_commits(stage: Stage) -> bool:
     await stage.until(has_committed, 1 + (stage.usage.commit_s or 0) + 2 * stage.usage.step_s)
     await stage.until_idle()
     stage.rule.on_commit = None
+    if stage.episode.is_generated and not has_fed:
+        stage.report.not_covered = "it needs spare records, and results that are quick to read"
+        return False
     return has_committed()
 
 

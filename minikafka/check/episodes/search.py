@@ -243,4 +243,4 @@ class EpisodeSearch:
                     if has_given_up
                     else "; the program may lose records in a longer outage"
                 )
-                yield f"{sink} was down for {max(1, round(seconds))} s{ending}"
+                yield f"{sink} was down for {seconds:.1f} s{ending}"

@@ -152,6 +152,7 @@ class _WriteFault:
         self._sink_name = stage.episode.sink.name
         self._sink = stage.run.sink(self._sink_name)
         self._exits = len(stage.run.supervisor.exits)
+        self._members = len(stage.run.view.members)
         self._rows: list[str] = []
         self._gate = WriteGate(self._actions(), stage.run.recorder, self._read_results)
         self._gate.skip = self._writes_to_skip()
@@ -297,7 +298,8 @@ class _WriteFault:
         stage = self._stage
         if not stage.usage.has_classic_group:
             await stage.sleep(HOLD_S)
-            return run.supervisor.instances > 1
+            await _release(stage, self._gate)
+            return await stage.until(lambda: len(run.view.members) > self._members, TIMER_S)
 
         def announce() -> bool:
             run.recorder.add("rebalanced", text="the group began a rebalance")

@@ -55,6 +55,7 @@ def test_options_are_read_from_a_pyproject_table(tmp_path: Path) -> None:
         ("shop", {"env": "A={adress}"}, "unknown placeholder"),
         ("shop", {"results": "http"}, "needs the placeholder"),
         ("shop", {"address": "localhost"}, "HOST:PORT"),
+        ("shop", {"episode": "stop", "runs": 3}, "leave out --runs"),
         ("shop", {"feed": "true", "key": "a"}, "leave out --key"),
         ("shop", {"fault": "fire"}, "no fault 'fire'"),
         ("shop", {"skip_fault": "all"}, "leaves no fault"),
