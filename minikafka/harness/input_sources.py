@@ -88,9 +88,14 @@ def read_sources(
     topic, rest = with_topic(text, topics, "--input")
     path = Path(folder, os.path.expanduser(rest.removeprefix("@").strip()))
     if not rest.startswith("@"):
-        if os.path.isfile(path) or _FILE_NAME.fullmatch(rest.strip()):
-            fixed = f"{text.removesuffix(rest)}@{rest}"
+        fixed = f"{text.removesuffix(rest)}@{rest}"
+        evidence = os.path.isfile(path), _FILE_NAME.fullmatch(rest.strip())
+        if all(evidence):
             raise InvalidInput(f"--input needs an @ before a file name: write --input {fixed}")
+        if any(evidence):  # it may also be meant as the value
+            logger.warning(
+                "--input: %s is used as a value; to load a file, write --input %s", rest, fixed
+            )
         return [InputSource(topic, rest)]
     lines = read_entries(read_text(path, "--input"), str(path), "--input")
     if not lines:

@@ -56,11 +56,18 @@ def test_damaged_record_is_refused_with_its_line_number(damaged: str) -> None:
         read_entries(f"{damaged}\n{DUMPED}\n", "in", "--input")
 
 
+def test_data_file_without_at_sign_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "orders.jsonl").write_text("tea")
+    with pytest.raises(InvalidInput, match="write --input orders=@orders"):
+        read_sources("orders=orders.jsonl", {}, tmp_path)
+
+
 @pytest.mark.parametrize("name", ["existing", "missing.jsonl"])
-def test_file_name_without_at_sign_is_refused(tmp_path: Path, name: str) -> None:
+def test_value_that_may_be_a_file_name_is_kept_with_a_warning(tmp_path, caplog, name) -> None:
     (tmp_path / "existing").write_text("tea")
-    with pytest.raises(InvalidInput, match=f"write --input orders=@{name}"):
-        read_sources(f"orders={name}", {}, tmp_path)
+    (source,) = read_sources(f"orders={name}", {}, tmp_path)
+    assert source.template == name
+    assert f"write --input orders=@{name}" in caplog.text
 
 
 @pytest.mark.parametrize(
