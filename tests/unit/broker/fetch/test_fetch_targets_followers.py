@@ -101,7 +101,7 @@ def test_leader_returns_a_same_rack_preferred_read_replica_immediately(cell: Cel
     assert len(told(fetch(cell, 1, asked(0), rack_id="a")).batches) == 1
 
 
-def test_idle_session_gets_a_preferred_read_replica_when_it_joins_the_isr(cell: Cell) -> None:
+def test_idle_fetch_session_is_redirected_to_a_follower_that_joins_the_isr(cell: Cell) -> None:
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     first = fetch(cell, 1, asked(1), rack_id="c", session_epoch=0)
     assert told(first).preferred_read_replica == -1
