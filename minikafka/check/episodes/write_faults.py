@@ -262,7 +262,7 @@ class _WriteFault:
             await self._hold_for_commit()
             stage.kill()
             return True
-        if stage.is_ended:
+        if stage.is_ended and episode.event:
             return False
         if episode.event == "stop":
             return await self._terminate()
@@ -340,7 +340,7 @@ class _WriteFault:
         outage_s = OUTAGE_S + stage.usage.step_s
         if is_sqlite and run.context.options.asks_for("store-down"):
             outage_s = max(outage_s, run.progress.unfinished_s)
-        began_s = run.recorder.now()
+        began_s = self._gate.met_s
         errors = run.errors
         has_given_up = await self._until_given_up(outage_s)
         stage.report.outage = self._sink.name, run.recorder.now() - began_s, has_given_up

@@ -33,6 +33,7 @@ class WriteGate:
         announcement: the line of the story for the first action, or "".
         upcoming: the next action.
         count: the number of writes that did not pass.
+        met_s: when the first write was disturbed.
         ends_before: how often the program had ended before the fault.
         discards: True if the held writes are never stored, because their program has ended.
         on_open: called when the gate opens.
@@ -53,6 +54,7 @@ class WriteGate:
         self.announcement = ""
         self.upcoming: Action = next(self._actions)
         self.count = 0
+        self.met_s = 0.0
         self.ends_before = recorder.ends
         self.discards = False
         self.on_open: list[Callable[[], None]] = []
@@ -73,6 +75,8 @@ class WriteGate:
             return "pass"
         action = self.upcoming
         self.upcoming = next(self._actions, "pass")
+        if not self.count:
+            self.met_s = self.recorder.now()
         if self.announcement and not self.count:
             self.recorder.add("event", text=self.announcement)
         if action != "pass":
