@@ -159,7 +159,7 @@ Mutate = Annotated[
     ),
 ]
 COMMANDS_BY_JOB = {
-    "Everyday commands": (
+    "Commands for daily work": (
         "up", "down", "run", "status", "top", "wait", "topics", "groups", "produce", "consume",
     ),
     "Test an application or a setting": ("check", "matrix", "bench"),

@@ -1,4 +1,4 @@
-"""The layout of `--help`: titled sections with two columns.
+"""The layout of `--help`: titled panels with two columns.
 
 Typer's own tables have five columns, which leave a quarter of a terminal for the text.
 """
@@ -8,12 +8,13 @@ from __future__ import annotations
 import inspect
 import shutil
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
 _WIDTH_MIN = 50
 _WIDTH_MAX = 100
+_FRAME_WIDTH = 4
 _NAME_WIDTH_MAX = 22
 """A longer name gets a line of its own."""
 
@@ -54,10 +55,21 @@ def _format_help(command: Any, context: Any, formatter: Any) -> None:
     for paragraph in _paragraphs(command):
         is_example = paragraph.startswith(" ")
         blocks.append(paragraph if is_example else "\n".join(_wrap(paragraph, width)))
-    blocks += [
-        "\n".join([f"{title}:", *_rows(rows, width)]) for title, rows in sections.items()
-    ]
+    blocks.append(_panels(sections, width))
     formatter.write("\n\n".join(blocks))
+
+
+def _panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:
+    """Return the sections in typer's frames, which scripts that read the help rely on."""
+    from rich.console import Console
+    from rich.panel import Panel
+
+    console = Console(width=width, color_system=None, markup=False, emoji=False)
+    with console.capture() as capture:
+        for title, rows in sections.items():
+            text = "\n".join(_rows(rows, width - _FRAME_WIDTH))
+            console.print(Panel(text, title=title, title_align="left"))
+    return capture.get()
 
 
 def _paragraphs(command: Any) -> list[str]:
@@ -71,7 +83,7 @@ def _title(entry: Any, default: str) -> str:
 
 def _option_name(option: Any) -> str:
     spellings = sorted(
-        [*option.opts, *option.secondary_opts], key=lambda name: name.startswith("--")
+        [*option.opts, *option.secondary_opts], key=lambda name: not name.startswith("--")
     )
     if option.is_flag:
         return ", ".join(spellings)
@@ -96,10 +108,10 @@ def _rows(rows: Sequence[tuple[str, str]], width: int) -> Iterator[str]:
     name_width = min(max(len(name) for name, _ in rows), _NAME_WIDTH_MAX)
     for name, text in rows:
         if len(name) > name_width:
-            yield f"  {name}"
+            yield name
             name = ""
-        for line in _wrap(text, width - name_width - 4) or [""]:
-            yield f"  {name:{name_width}}  {line}".rstrip()
+        for line in _wrap(text, width - name_width - 2) or [""]:
+            yield f"{name:{name_width}}  {line}".rstrip()
             name = ""
 
 
