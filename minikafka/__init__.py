@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.client.single_requests import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-    from minikafka.cluster.restoring import ClusterSnapshot
+    from minikafka.cluster.saved_cluster import ClusterSnapshot
     from minikafka.cluster.sync import Cluster
     from minikafka.cluster.sync_client import SyncClient
     from minikafka.core.base.config import ConfigError
@@ -53,7 +53,7 @@ _HOMES = {
     "AsyncCluster": "minikafka.cluster.cluster",
     "Client": "minikafka.cluster.client.single_requests",
     "Cluster": "minikafka.cluster.sync",
-    "ClusterSnapshot": "minikafka.cluster.restoring",
+    "ClusterSnapshot": "minikafka.cluster.saved_cluster",
     "ConfigError": "minikafka.core.base.config",
     "ConfigWarning": "minikafka.core.base.config_keys",
     "ErrorCode": "minikafka.core.base.errors",

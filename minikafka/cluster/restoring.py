@@ -21,8 +21,6 @@ from collections.abc import Collection
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from msgspec import Struct
-
 from minikafka.broker.broker import incarnation_id
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.quorum.quorum_driver import open_quorum_machine
@@ -31,11 +29,14 @@ from minikafka.cluster.local_hosting import Disks, LocalHosting
 from minikafka.cluster.node import Node
 from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.saved_cluster import (
+    ClusterSnapshot,
     LogMarks,
     Member,
     SavedCluster,
     changed_partitions,
+    from_snapshot,
     log_marks,
+    to_snapshot,
 )
 from minikafka.cluster.timing.cluster_clock import TURNS, pause
 from minikafka.cluster.waits.waits import Waits
@@ -51,17 +52,6 @@ if TYPE_CHECKING:
 
 RESTORE_TIMEOUT_S = 30.0
 """Time for the brokers to register before `restore` fails."""
-
-
-class ClusterSnapshot(Struct, frozen=True, eq=False):
-    """The state of a cluster at one moment: from `snapshot`, for `restore` of the same cluster.
-
-    It stays valid while the cluster changes, and can be restored any number of times.
-    """
-
-    _saved: SavedCluster
-
-    __repr__ = object.__repr__
 
 
 class Snapshots:
@@ -90,7 +80,7 @@ class Snapshots:
             RuntimeError: the cluster is simulated or has `data`, or most voters of the metadata
                 quorum are down.
         """
-        return ClusterSnapshot(self.save())
+        return to_snapshot(self.save())
 
     def version(self) -> object:
         """Return a value that changes with the cluster's state, and costs the same at any size."""
@@ -188,10 +178,10 @@ class Snapshots:
         hosting = self._local_hosting()
         if not isinstance(snapshot, ClusterSnapshot):
             raise TypeError(f"snapshot must come from snapshot(), not {snapshot!r}")
-        if snapshot._saved.hosting is not hosting:
+        if snapshot._hosting is not hosting:
             raise ValueError("the snapshot is of another cluster: restore it there")
         async with self._restoring:
-            await self._restore(snapshot._saved, keep_clients)
+            await self._restore(from_snapshot(snapshot), keep_clients)
 
     async def _restore(self, snapshot: SavedCluster, keep: bool) -> None:
         from minikafka.cluster.restored_logs import ContinuedLogs

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from typing import Any, TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.cluster.local_hosting import Disks, LocalHosting
@@ -50,6 +50,41 @@ class SavedCluster(Struct, frozen=True, eq=False):
     configs: Mapping[int, BrokerConfig]
     members: Mapping[Member, int]
     clients: Collection[ConnectedClients]
+
+
+class ClusterSnapshot(Struct, frozen=True, eq=False):
+    """The state of a cluster at one moment: from `snapshot`, for `restore` of the same cluster.
+
+    It stays valid while the cluster changes, and can be restored any number of times.
+    """
+
+    # The fields of `SavedCluster`, hidden from users and in the order of the released signature.
+    _brokers: tuple[int, ...]
+    _running: tuple[int, ...]
+    _registered: tuple[int, ...]
+    _hosting: LocalHosting
+    _disks: Disks
+    _image: MetadataImage
+    _voters: VoterSet
+    _given: Mapping[str, ConfigInput]
+    _configs: Mapping[int, BrokerConfig]
+    _members: Mapping[Member, int]
+    _clients: Collection[ConnectedClients]
+    _number: int = 0
+    _fault_count: int = -1
+    _marks: LogMarks = {}
+
+    __repr__ = object.__repr__
+
+
+def to_snapshot(saved: SavedCluster) -> ClusterSnapshot:
+    """Return the opaque form that users get."""
+    return ClusterSnapshot(**{f"_{name}": value for name, value in asdict(saved).items()})
+
+
+def from_snapshot(snapshot: ClusterSnapshot) -> SavedCluster:
+    """Return the content of a snapshot."""
+    return SavedCluster(**{name[1:]: value for name, value in asdict(snapshot).items()})
 
 
 def log_marks(nodes: Mapping[int, Node]) -> LogMarks:

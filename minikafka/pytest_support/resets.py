@@ -6,8 +6,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from minikafka.cluster.internals import snapshots_of
-from minikafka.cluster.restoring import ClusterSnapshot
-from minikafka.cluster.saved_cluster import SavedCluster, with_changes
+from minikafka.cluster.saved_cluster import (
+    SavedCluster,
+    to_snapshot,
+    with_changes,
+)
 from minikafka.cluster.sync import Cluster, parts_of
 
 
@@ -33,7 +36,7 @@ class Resets:
         finally:
             if was_used():
                 assert self._saved is not None
-                self.cluster.restore(ClusterSnapshot(self._saved), keep_clients=True)
+                self.cluster.restore(to_snapshot(self._saved), keep_clients=True)
 
     def has_changed(self) -> bool:
         """Return True if the cluster got a request, or has changed, since the test began."""
