@@ -167,7 +167,8 @@ class BrokerFault(Fault, frozen=True):
 class Stop(BrokerFault, frozen=True):
     """Shut a broker down cleanly."""
 
-    name, repair = "stop", "restart"
+    name = "stop"
+    repair = "restart"
 
     def __str__(self) -> str:
         return f"{self._who} began to shut down"
@@ -180,7 +181,8 @@ class Crash(BrokerFault, frozen=True):
         mode: "kill" keeps its stored data; "power" loses the data that it has not flushed.
     """
 
-    name, repair = "crash", "restart"
+    name = "crash"
+    repair = "restart"
     mode: CrashMode = "kill"
 
     def __post_init__(self) -> None:
@@ -230,7 +232,8 @@ class Pause(BrokerFault, frozen=True):
         seconds: length of the pause; the default is until `resume`.
     """
 
-    name, repair = "pause", "resume"
+    name = "pause"
+    repair = "resume"
     seconds: float | None = None
 
     def __post_init__(self) -> None:
@@ -253,7 +256,8 @@ class Resume(BrokerFault, frozen=True):
 class Isolate(BrokerFault, frozen=True):
     """Cut a broker off from all other brokers; clients stay connected."""
 
-    name, repair = "isolate", "heal"
+    name = "isolate"
+    repair = "heal"
 
     def __str__(self) -> str:
         return f"{self._who} was cut off from all other brokers"
@@ -271,7 +275,8 @@ class ReplaceDisk(BrokerFault, frozen=True):
 class FreezeMetadata(BrokerFault, frozen=True):
     """Make a broker serve stale metadata to clients."""
 
-    name, repair = "freeze_metadata", "thaw_metadata"
+    name = "freeze_metadata"
+    repair = "thaw_metadata"
 
     def __str__(self) -> str:
         return f"{self._who} began to send stale metadata"
@@ -294,7 +299,8 @@ class RotateCertificate(BrokerFault, frozen=True):
         trusted: sign it with the cluster's certificate authority, instead of an unknown one.
     """
 
-    name, needs_sockets = "rotate_certificate", True
+    name = "rotate_certificate"
+    needs_sockets = True
     expired: bool = False
     trusted: bool = True
 
@@ -314,7 +320,8 @@ class RotateCertificate(BrokerFault, frozen=True):
 class ClockSkew(BrokerFault, frozen=True):
     """Set the wall clock of a machine ahead, or back."""
 
-    name, needs_simulation = "clock_skew", True
+    name = "clock_skew"
+    needs_simulation = True
     seconds: float
 
     def __str__(self) -> str:
@@ -325,7 +332,8 @@ class ClockSkew(BrokerFault, frozen=True):
 class Busy(BrokerFault, frozen=True):
     """Let a part of the callbacks of a process take time."""
 
-    name, needs_simulation = "busy", True
+    name = "busy"
+    needs_simulation = True
     seconds: float
     part: float = 0.05
 
@@ -336,7 +344,8 @@ class Busy(BrokerFault, frozen=True):
 class Signal(BrokerFault, frozen=True):
     """Run the handler of a process for a signal."""
 
-    name, needs_simulation = "signal", True
+    name = "signal"
+    needs_simulation = True
     number: int
 
     def __str__(self) -> str:
@@ -404,7 +413,8 @@ class NetworkPartition(_Between, frozen=True):
         oneway: cut only what `a` sends to `b`.
     """
 
-    name, repair = "partition", "heal"
+    name = "partition"
+    repair = "heal"
     oneway: bool = False
 
     def __str__(self) -> str:
@@ -428,7 +438,8 @@ class SetLink(_Between, frozen=True):
         oneway: change only the direction from `a` to `b`.
     """
 
-    name, repair = "set_link", "heal"
+    name = "set_link"
+    repair = "heal"
     latency: float | tuple[float, float] | None = None
     loss: float | None = None
     bandwidth: float | None = None
@@ -499,7 +510,8 @@ class DropIdle(LinkFault, frozen=True):
         after: idle time in seconds after which a connection is dropped.
     """
 
-    name, repair = "drop_idle", "heal"
+    name = "drop_idle"
+    repair = "heal"
     reason: ClassVar[str] = "it was idle, and dropped silently by network.drop_idle"
     after: float
 
@@ -519,7 +531,8 @@ class DropConnects(LinkFault, frozen=True):
         broker: id of a running broker.
     """
 
-    name, repair = "drop_connects", "heal"
+    name = "drop_connects"
+    repair = "heal"
     broker: int
 
     def __str__(self) -> str:
@@ -538,7 +551,8 @@ class Heal(LinkFault, frozen=True):
 class Reconnect(_Between, frozen=True):
     """End the cuts between some hosts; delays stay."""
 
-    name, needs_simulation = "reconnect", True
+    name = "reconnect"
+    needs_simulation = True
 
     def __str__(self) -> str:
         return f"the cut {self._ends()} ended"
@@ -547,7 +561,8 @@ class Reconnect(_Between, frozen=True):
 class Reset(_Between, frozen=True):
     """Reset the connections between some hosts."""
 
-    name, needs_simulation = "reset", True
+    name = "reset"
+    needs_simulation = True
 
     def __str__(self) -> str:
         return f"the connections {self._ends()} were reset"
@@ -556,7 +571,8 @@ class Reset(_Between, frozen=True):
 class Refuse(LinkFault, frozen=True):
     """Refuse new connections to a host, or accept them again."""
 
-    name, needs_simulation = "refuse", True
+    name = "refuse"
+    needs_simulation = True
     host: Endpoint
     refuse: bool = True
 
@@ -627,7 +643,8 @@ class RegistryFault(Fault, frozen=True):
 class StopSchemaRegistry(RegistryFault, frozen=True):
     """Stop the schema registry, so that clients cannot reach it."""
 
-    name, repair = "stop_schema_registry", "start_schema_registry"
+    name = "stop_schema_registry"
+    repair = "start_schema_registry"
 
     def __str__(self) -> str:
         return "the schema registry was stopped"
@@ -651,7 +668,8 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
         times: number of requests to affect; the default is no limit.
     """
 
-    name, repair = "fail_schema_registry", "heal_schema_registry"
+    name = "fail_schema_registry"
+    repair = "heal_schema_registry"
     status: int | None = None
     delay: float | None = None
     times: int | None = None
@@ -843,7 +861,8 @@ def listed(names: Sequence[object]) -> str:
 
 def _choose(fault: Fault, field: str, choices: Any) -> None:
     """Check that a field has one of the words of a `Literal`, and write it in lower case."""
-    given, words = getattr(fault, field), get_args(choices)
+    given = getattr(fault, field)
+    words = get_args(choices)
     if (word := str(given).strip().lower()) not in words:
         wanted = f"{', '.join(map(repr, words[:-1]))} or {words[-1]!r}"
         raise ValueError(f"{field} must be {wanted}, not {given!r}")

@@ -362,7 +362,8 @@ def _topics(given: object) -> _Topics:
 def _topic(where: str, given: object) -> dict[str, Any]:
     """Return the arguments of `create_topic`; a key with a dot is a topic config."""
     keys = dict(given) if isinstance(given, Mapping) else {"partitions": given}
-    partitions, config = keys.get("partitions", 1), keys.pop("config", None) or {}
+    partitions = keys.get("partitions", 1)
+    config = keys.pop("config", None) or {}
     if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
         raise _invalid(f"{where} must be a number of partitions, not {partitions!r}")
     if not isinstance(config, Mapping):
@@ -537,7 +538,8 @@ def _add_asyncio_fixtures(config: pytest.Config) -> None:
     has_scopes = "loop_scope" in inspect.signature(fixture).parameters
     plugin = ModuleType("minikafka-asyncio")
     for scope in _LOOP_SCOPES if has_scopes else _LOOP_SCOPES[:1]:
-        name, options = f"_async_kafka_{scope}", {"loop_scope": scope} if has_scopes else {}
+        name = f"_async_kafka_{scope}"
+        options = {"loop_scope": scope} if has_scopes else {}
         setattr(plugin, name, fixture(name=name, **options)(_new_async_kafka()))
     config.pluginmanager.register(plugin)
 
@@ -659,7 +661,8 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
 @contextmanager
 def _isolated(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None]:
     """Create the topics of a test's marker, and undo the changes of the test."""
-    names, is_exporting = request.fixturenames, _is_exporting(request.config)
+    names = request.fixturenames
+    is_exporting = _is_exporting(request.config)
     ours = {"kafka_session", "kafka"} if is_exporting else {"kafka_session"}
     options, topics = _marked(request.node)
     if "kafka_session" not in names and (

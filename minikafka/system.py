@@ -122,7 +122,8 @@ def set_alarm(
         A function that ends the calls.
     """
     if sys.platform == "win32":
-        ended, main = threading.Event(), threading.get_ident()
+        ended = threading.Event()
+        main = threading.get_ident()
 
         def wait() -> None:
             while not ended.wait(seconds):
@@ -182,7 +183,9 @@ def _open_quote(line: str) -> str:
     """Return the quote that is open at the end of a line of the shell, or an empty string."""
     if IS_WINDOWS:
         return '"' * (line.count('"') % 2)
-    opened, characters, previous = [""], iter(line), ""
+    opened = [""]
+    characters = iter(line)
+    previous = ""
     for character in characters:
         inside = opened[-1]
         if character == {"(": ")"}.get(inside, inside):
@@ -218,7 +221,8 @@ def split_command(line: str) -> list[str]:
     import shlex
 
     words = shlex.shlex(line, posix=True)
-    words.whitespace_split, words.commenters = True, ""
+    words.whitespace_split = True
+    words.commenters = ""
     if IS_WINDOWS:
         words.escape = ""
     return list(words)

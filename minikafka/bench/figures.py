@@ -119,7 +119,8 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
     """Return a sentence for each line of `[expect]` that does not hold."""
     unmet = []
     for path, expected in experiment.expect.items():
-        value, (owner, name) = figure_of(row, path), _owner(row, path)
+        value = figure_of(row, path)
+        (owner, name) = _owner(row, path)
         unknown = owner.unknown if name in _FROM_LOGS.split() else 0
         for sign, bound in bounds_of(expected):
             holds, words = _COMPARISONS[sign]

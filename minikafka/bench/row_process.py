@@ -121,7 +121,8 @@ async def _on_sockets(experiment: Experiment) -> ExperimentRow:
     from minikafka.bench.run.row_run import run_on_sockets
 
     task = asyncio.create_task(run_on_sockets(experiment, _write))
-    loop, cancelled = asyncio.get_running_loop(), asyncio.Event()
+    loop = asyncio.get_running_loop()
+    cancelled = asyncio.Event()
 
     def cancel(_: int = 0) -> None:
         if not cancelled.is_set():  # a second cancellation would end the repairs

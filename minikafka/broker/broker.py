@@ -194,9 +194,14 @@ class Broker:
         is_from_files: bool = False,
     ) -> None:
         timers = timers or network.time
-        self._network, self._storage, self.observer = network, storage, observer
-        self.node_id, self.config, self.clock = node_id, config, clock
-        self.cluster_id, self.directory_id = cluster_id, directory_id
+        self._network = network
+        self._storage = storage
+        self.observer = observer
+        self.node_id = node_id
+        self.config = config
+        self.clock = clock
+        self.cluster_id = cluster_id
+        self.directory_id = directory_id
         self.listeners: list[Callable[[], None]] = []
         self.purgatory = Purgatory(clock, timers, network.turns)
         self.work = BackgroundWork(asyncio.get_running_loop(), f"broker {node_id}", timers)
@@ -289,7 +294,9 @@ class Broker:
         )
 
     def _make_coordinators(self) -> None:
-        services, replicas, observer = self.services, self.replicas, self.observer
+        services = self.services
+        replicas = self.replicas
+        observer = self.observer
         self.producer_ids = ProducerIds(services, self._broker_epoch)
         self.groups = GroupCoordinatorRegistry(services, replicas, observer)
         self.transactions = TransactionCoordinatorRegistry(

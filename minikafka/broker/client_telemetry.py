@@ -154,7 +154,8 @@ class ClientTelemetry:
     ) -> None:
         if found.terminating:
             raise KafkaError(ErrorCode.INVALID_REQUEST)
-        last_get, last_push = found.last_get_ms, found.last_push_ms
+        last_get = found.last_get_ms
+        last_push = found.last_push_ms
         due = last_push is None or now_ms - last_push >= found.interval_ms
         if due or (last_get is not None and last_push is not None and last_get > last_push):
             found.last_push_ms = now_ms
@@ -169,7 +170,8 @@ class ClientTelemetry:
 
     def _keep(self, metrics: PushedMetrics, compression: int) -> None:
         try:
-            codec, limit = Codec(compression), self._payload_bytes_max
+            codec = Codec(compression)
+            limit = self._payload_bytes_max
             payload = bytes(decompress(codec, metrics.payload, limit))
         except KafkaError as error:
             raise KafkaError(ErrorCode.INVALID_RECORD) from error
@@ -198,7 +200,8 @@ class ClientTelemetry:
         interval_ms = _INTERVAL_MS
         for overrides in self._configs.values():
             values = resolve_client_metrics(overrides)
-            wanted, pause = values["metrics"], values["interval.ms"]
+            wanted = values["metrics"]
+            pause = values["interval.ms"]
             assert isinstance(wanted, tuple)
             assert isinstance(pause, int)
             if _matches(values["match"], instance_id, client):

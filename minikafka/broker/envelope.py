@@ -52,7 +52,8 @@ def unwrap_request(envelope: Any) -> ForwardedRequest:
     """Return the request in an envelope."""
     frame = memoryview(envelope.request_data)
     header = decode_header(frame)
-    key, version = header.api_key, header.api_version
+    key = header.api_key
+    version = header.api_version
     kind, name, token_authenticated = msgpack.decode(envelope.request_principal)
     client = ForwardedClient(
         header.client_id,

@@ -42,7 +42,8 @@ async def forward(
         KafkaError: REQUEST_TIMED_OUT if no active controller responds within `RETRY_TIMEOUT_MS`.
             A controller may have carried the request out.
     """
-    clock, config = services.clock, services.config
+    clock = services.clock
+    config = services.config
     timeout_ms = config.request_timeout_ms if is_management else RETRY_TIMEOUT_MS
     deadline_ms = clock.monotonic_ms() + timeout_ms
     unaccepted = ErrorCode.NOT_CONTROLLER if is_management else ErrorCode.REQUEST_TIMED_OUT

@@ -128,7 +128,8 @@ class BrokerLifecycle:
         for a session, since the next controller then fences this broker.
         """
         self._leaving = True
-        config, clock = self._services.config, self._services.clock
+        config = self._services.config
+        clock = self._services.clock
         deadline_ms = self._deadline(CONTROLLED_SHUTDOWN_MS_MAX)
         self._heard_ms = clock.steady_ms()
         pause_ms = FIRST_PAUSE_MS

@@ -15,7 +15,8 @@ from minikafka.core.base.errors import invalid_config, invalid_request
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
-_ROOT, _PACKAGE = "root", "minikafka"
+_ROOT = "root"
+_PACKAGE = "minikafka"
 _TRACE = 5
 _LEVELS: Mapping[str, int] = MappingProxyType(
     {

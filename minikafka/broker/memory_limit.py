@@ -48,7 +48,8 @@ class MemoryLimit:
         used = self._storage.size_bytes + self._storage.piece_count * BATCH_BYTES
         if used < self._noted_from:
             return
-        mib, limit_mib = used >> 20, self._max_bytes >> 20
+        mib = used >> 20
+        limit_mib = self._max_bytes >> 20
         if used >= self._max_bytes:
             message = (
                 f"broker {self._node_id} has {mib} MiB of records in memory, and its limit is "

@@ -50,7 +50,8 @@ def application_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
     known = _Known(run)
     found = []
     for record in run.inputs:
-        expected, stored = run.expected.get(record, 1), len(run.outputs.get(record, ()))
+        expected = run.expected.get(record, 1)
+        stored = len(run.outputs.get(record, ()))
         if record in run.aborted:
             if stored:
                 found.append(
@@ -92,7 +93,8 @@ class _Known:
         """Return why a record has too few results."""
         position = self._run.inputs[record]
         if (known := self._why_unfinished(record)) is not None:
-            usage, commits = self._run.usage, self._beside(position, "committed")
+            usage = self._run.usage
+            commits = self._beside(position, "committed")
             is_open = all(_offset(each) <= position.offset for each in commits)
             is_open &= usage.commits > 0 and usage.commit_s is None  # a timer may yet commit
             is_stuck = is_open and known is AnomalyCause.SET_ASIDE
@@ -345,7 +347,8 @@ class _Known:
 
     def why_repeated(self, record: str) -> AnomalyCause:
         """Return why a record has too many results."""
-        received, sent = self._steps(record, "received"), self._steps(record, "sent")
+        received = self._steps(record, "received")
+        sent = self._steps(record, "sent")
         usage = self._run.usage
         if sent and len(self._run.outputs[record]) > len(sent):
             is_renumbered = usage.idempotent and not usage.sees_calls

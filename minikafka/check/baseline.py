@@ -206,10 +206,12 @@ class Baseline(Struct):
         Args:
             totals: compare the last result of each key with the fields in `totals`.
         """
-        expected, found = self.results, self.relevant(results)
+        expected = self.results
+        found = self.relevant(results)
         ignored = self.ignored.keys() - (self.totals if totals else ())
         if totals or self.compare == "last":
-            expected, found = last_results(expected), last_results(found)
+            expected = last_results(expected)
+            found = last_results(found)
         return subtract_results(expected, found, ignored), subtract_results(
             found, expected, ignored
         )
@@ -226,7 +228,8 @@ class Baseline(Struct):
         self, results: Iterable[AppResult]
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the totals without an id that are missing, and those that took their place."""
-        ignored, found = self.sums_ignored, self.nameless(results, {e.place for e in self.sums})
+        ignored = self.sums_ignored
+        found = self.nameless(results, {e.place for e in self.sums})
         missing = subtract_results(self.sums, found, ignored)
         extra = subtract_results(found, self.sums, ignored)
         old, new = (Counter(shape_of(e, ignored) for e in each) for each in (missing, extra))

@@ -511,7 +511,8 @@ def _where(places: Sequence[str]) -> str:
 
 
 def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -> str:
-    records, where = len(runs[0].inputs), _where(baseline.places)
+    records = len(runs[0].inputs)
+    where = _where(baseline.places)
     results = counted(len(baseline.results), "result")
     assigned = sum(map(_has_result, baseline.counts.values()))
     is_assigned = all(baseline.names(each) for each in baseline.results)

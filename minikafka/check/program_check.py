@@ -145,7 +145,8 @@ class ProgramCheck:
         options = self._options
         if options.feed is not None:
             return await self._engine.call(fed_input, options, _run_number())
-        sources, topics = input_sources(options), options.topics
+        sources = input_sources(options)
+        topics = options.topics
         if options.request is not None:
             if any(each.topic for each in sources):
                 raise CheckImpossible("--input names a topic, but --request sends the records")
@@ -172,7 +173,8 @@ class ProgramCheck:
 
     async def _find_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
-        options, topics = self._options, list(self._input.topics)
+        options = self._options
+        topics = list(self._input.topics)
         while True:
             try:
                 self._first = first = await self._run(RunPlan(""), self._input)

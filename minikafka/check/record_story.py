@@ -132,7 +132,8 @@ def _lines(
     lines: Story = [(step.at_s, _sentence(step, anomaly, name)) for step in steps]
     room = STORY_LINES_MAX - len(ending)
     if len(lines) > room:
-        left_out, half = len(lines) - room + 1, (room - 1) // 2
+        left_out = len(lines) - room + 1
+        half = (room - 1) // 2
         cut = range(half, half + left_out)
         fault = next((n for n, step in enumerate(steps) if step.kind in _FAULTS), None)
         if fault is not None and fault in cut:
@@ -189,7 +190,8 @@ class _Selection:
 
     def steps(self) -> list[RunStep]:
         """Return the selected steps, oldest first."""
-        first, last = self._first(), self._last()
+        first = self._first()
+        last = self._last()
         chosen = [
             step
             for index, step in enumerate(self._run.steps[: last + 1])
@@ -226,7 +228,8 @@ class _Selection:
         last = max(self._own)
         if self._anomaly.name not in ("lost", "stuck"):
             return last
-        steps, ended = self._run.steps, False
+        steps = self._run.steps
+        ended = False
         last = max(
             [last, *(n for n, step in enumerate(steps) if step.kind in ("event", "disrupted"))]
         )
@@ -272,8 +275,10 @@ class _Selection:
                 self._awaits_answer = False
             return True
         if step.kind in _ENDS:
-            was_running, self._runs = self._runs, False
-            self._has_ended, self._awaits_answer = True, False
+            was_running = self._runs
+            self._runs = False
+            self._has_ended = True
+            self._awaits_answer = False
             return was_running
         if step.kind in ("signalled", "rebalanced"):
             return self._runs

@@ -162,7 +162,8 @@ class ResultDecoder:
 
     async def _decoded(self, part: str, record: Any) -> tuple[str, str]:
         """Return the key or the value as text, and the reason if that is only its raw bytes."""
-        data, problem = getattr(record, part), NO_SCHEMA
+        data = getattr(record, part)
+        problem = NO_SCHEMA
         if self._registry is not None and isinstance(data, bytes | bytearray | memoryview):
             encoded = split_schema_id(part, bytes(data), record.headers)
             try:
@@ -246,7 +247,8 @@ class TopicResults:
                 records = self._cluster.records(topic)
             except KafkaError:
                 continue
-            known, found = self._known.get(topic, {}), {}
+            known = self._known.get(topic, {})
+            found = {}
             for record in records:
                 position = Position(topic, record.partition, record.offset)
                 found[record] = known.get(record) or await self._decoder.result(

@@ -67,7 +67,8 @@ def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
     outputs: dict[str, list[Position]] = {}
     expected: dict[str, int] = {}
     for name in run.inputs:
-        places, counts = found[name], baseline.counts.get(name, {})
+        places = found[name]
+        counts = baseline.counts.get(name, {})
         short = None if name in aside else baseline.short_place(name, places)
         repeated = (p for p, (low, high) in counts.items() if 0 < low == high < len(places[p]))
         place = short or next(repeated, None)
@@ -125,7 +126,8 @@ class _Judge:
 
     def by_ids(self) -> Iterator[Finding]:
         """Yield the anomalies of records. If none is missing, yield wrong values too."""
-        baseline, anomalies = self._baseline, application_anomalies(self._assigned)
+        baseline = self._baseline
+        anomalies = application_anomalies(self._assigned)
         anomalies = [a for a in anomalies if baseline.keeps_order or a.name != "reordered"]
         yield from map(self._of_record, anomalies)
         # A missing or aborted record changes the totals, and explains them.
@@ -182,7 +184,8 @@ class _Judge:
 
     def by_values(self) -> Iterator[Finding]:
         """Yield the differences from the baseline, by record if one record explains them."""
-        baseline, run = self._baseline, self._run
+        baseline = self._baseline
+        run = self._run
         missing, extra = baseline.differences(run.results)
         known = {fingerprint(each, baseline.ignored) for each in baseline.results}
         copies = [each for each in extra if fingerprint(each, baseline.ignored) in known]
@@ -212,7 +215,8 @@ class _Judge:
 
     def _why_missing(self, missing: Sequence[AppResult]) -> AnomalyCause:
         """Return why a program without input lacks results."""
-        run, ignored = self._run, self._baseline.ignored
+        run = self._run
+        ignored = self._baseline.ignored
         numbers = (step.number for step in run.steps if step.kind == "acknowledged")
         acknowledged = {fingerprint(run.sent[number], ignored) for number in numbers}
         if any(fingerprint(each, ignored) in acknowledged for each in missing):
@@ -238,7 +242,9 @@ class _Judge:
         self, missing: Sequence[AppResult], extra: Sequence[AppResult]
     ) -> Iterator[Finding]:
         """Yield the finding for the first unfinished record, or else for the values."""
-        run, record, ignored = self._assigned, self._run.unreached, self._baseline.ignored
+        run = self._assigned
+        record = self._run.unreached
+        ignored = self._baseline.ignored
         if missing and record and not all_higher(missing, extra, ignored):
             alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, usage=run.usage)
             yield from map(self._of_record, application_anomalies(alone))

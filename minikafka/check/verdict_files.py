@@ -34,7 +34,11 @@ _LINES = {
     "disrupted": "fault",
     "refused": "refused",
 }
-_WIDTH, _LEFT, _RIGHT, _TOP, _LANE = 900, 70, 24, 46, 30
+_WIDTH = 900
+_LEFT = 70
+_RIGHT = 24
+_TOP = 46
+_LANE = 30
 _STYLE = """
 body { max-width: 62rem } svg .step { stroke: var(--accent) } svg circle { fill: var(--warn) }
 svg .onset { stroke-dasharray: 3 3 } svg .fatal { fill: none; stroke: var(--bad); stroke-width: 2.5 }
@@ -179,7 +183,8 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
 
 def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
     """Return the steps of a run over time, with a lane for each kind, and their height."""
-    marks, bottom = finding.marks, _TOP + len(_LANES) * _LANE
+    marks = finding.marks
+    bottom = _TOP + len(_LANES) * _LANE
     first_s = int(
         min((at_s for at_s, kind, _ in marks if kind == "stored"), default=marks[0][0])
     )
@@ -190,7 +195,8 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
 
     shapes = []
     for tick in axis.ticks:
-        x, text = x_of(first_s + tick), f"{number_text(first_s + tick)} s"
+        x = x_of(first_s + tick)
+        text = f"{number_text(first_s + tick)} s"
         shapes.append(element("line", "grid", x1=x, x2=x, y1=_TOP, y2=bottom + 4))
         shapes.append(element("text", "tick", text, x=x, y=bottom + 16, text_anchor="middle"))
     fatal_y = None
@@ -216,7 +222,8 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
     # An outage refuses many writes in a row.
     lines = [next(same) for _, same in groupby(lines, key=lambda line: line[1])]
     for number, (x, word) in enumerate(lines):
-        y, is_left = 12 + number % 3 * 13, x > width - _LEFT
+        y = 12 + number % 3 * 13
+        is_left = x > width - _LEFT
         anchor = {"x": x - 3, "text_anchor": "end"} if is_left else {"x": x + 3}
         shapes.append(element("line", "onset", x1=x, x2=x, y1=y, y2=bottom))
         shapes.append(element("text", "named", word, y=y, **anchor))

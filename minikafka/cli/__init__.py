@@ -71,7 +71,8 @@ def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
     from minikafka.cli.start import start_cluster
     from minikafka.cli.up_options import BrokerArguments, plain_values, read_plain_options
 
-    name, options = arguments[:1], arguments[1:]
+    name = arguments[:1]
+    options = arguments[1:]
     if name == ["up"]:
         plain = read_plain_options(options)
         return None if plain is None else lambda: start_cluster(plain)

@@ -33,9 +33,11 @@ class ApiClient:
         self._url = url.rstrip("/")
         try:
             parts = urlsplit(self._url)
-            host, port = parts.hostname, parts.port
+            host = parts.hostname
+            port = parts.port
         except ValueError:
-            host, port = None, None
+            host = None
+            port = None
         if host is None or parts.scheme != "http" or parts.path or parts.query:
             shape = "http://HOST:PORT, for example http://127.0.0.1:8080"
             raise UsageFailed(command, f"--http must look like {shape}, not {url!r}")
@@ -60,7 +62,8 @@ class ApiClient:
 
     def ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
         """Return the answer to a request; raises `CommandFailed`."""
-        headers, sent = {"Accept": "application/json"}, None
+        headers = {"Accept": "application/json"}
+        sent = None
         if self._token:
             headers["Authorization"] = f"Bearer {self._token}"
         if body is not None:

@@ -77,7 +77,8 @@ def run_file(
     if scheduler is not None and any(each.cluster.bootstrap_servers for each in experiments):
         raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
     rows: dict[int, ExperimentRow] = {}
-    failure, left_behind = "", list[str]()
+    failure = ""
+    left_behind = list[str]()
     with interrupts() as signals:
         try:
             with _progress(len(sweep)) as show:
@@ -101,7 +102,8 @@ def run_file(
             failure = f"interrupted after {len(rows)} of {len(sweep)} rows"
     results = _results(file, text, sweep, rows)
     results.is_virtual, results.signal = is_virtual, int(next(iter(signals), 0))
-    results.failure, results.left_behind = failure, left_behind
+    results.failure = failure
+    results.left_behind = left_behind
     _hide_passwords(results, changes, password_mask(_secrets(experiments)))
     return results
 
@@ -247,7 +249,8 @@ def _results(
 
 def _show(results: ExperimentResults) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs."""
-    rows, first = results.rows, results.rows[0]
+    rows = results.rows
+    first = results.rows[0]
     varying = [k for k, v in first.setting.items() if any(row.setting[k] != v for row in rows)]
     if on_terminal():
         own = [

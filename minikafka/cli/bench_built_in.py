@@ -104,7 +104,8 @@ def run_built_in(
     is_virtual: bool = False,
 ) -> int:
     """Run a built-in experiment with the values of its own flags; return the exit code."""
-    command, file = f"minikafka bench {name}", built_in_files()[name]
+    command = f"minikafka bench {name}"
+    file = built_in_files()[name]
     with failures_of(command):
         derived = _DERIVED[name](flags) if name in _DERIVED else {}
         plain = {
@@ -165,7 +166,8 @@ def _failover(flags: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _slow_follower(flags: Mapping[str, Any]) -> dict[str, Any]:
-    changes, names = {}, []
+    changes = {}
+    names = []
     for text in flags["delay"].split(","):
         if not text.strip().isdecimal() or (delay_ms := int(text)) > 900:
             raise ValueError(f"--delay must be 0 to 900 ms, for example 0,50,200, not {text!r}")
@@ -242,7 +244,8 @@ def _conditions(
 ) -> dict[str, Any]:
     """Return the keys beside `rows` that programs read from the JSON of `bench failover`."""
     first, *others = (each.experiment for each in read_sweep(results.source, file, changes))
-    client, has_processes = first.producers[0].config, first.cluster.processes
+    client = first.producers[0].config
+    has_processes = first.cluster.processes
     has_lag = any(each.do == "set_link" for row in results.rows for each in row.faults)
     lag_ms = round(changes.get("faults.lag.latency", 0) * 1000) if has_lag else 0
     return {
@@ -291,7 +294,8 @@ def _failover_columns(row: ExperimentRow) -> dict[str, str]:
 
 def _failover_keys(row: ExperimentRow) -> dict[str, Any]:
     """Return the keys of a row that programs read from the JSON of `bench failover`."""
-    strikes, setting = _strikes(row), _UNCLEAN_SETTING | row.setting
+    strikes = _strikes(row)
+    setting = _UNCLEAN_SETTING | row.setting
 
     def since(name: str) -> list[float | None]:
         times = ((getattr(each, name), each.at_s) for each in strikes)

@@ -127,7 +127,8 @@ def bench_run(
     from minikafka.cli.engines import scheduler_of
     from minikafka.cli.failures import failures_of
 
-    command, files = "minikafka bench run", BenchFiles(json_file, report, chart)
+    command = "minikafka bench run"
+    files = BenchFiles(json_file, report, chart)
     with failures_of(command):
         changes = changes_of(settings or ())
     address = scheduler_of(command, engine, scheduler)

@@ -49,7 +49,8 @@ from minikafka.core.wire.releases import release_name
 from minikafka.system import expand_home
 
 COMMAND = "minikafka broker"
-HOST, PORT = "127.0.0.1", 9092
+HOST = "127.0.0.1"
+PORT = 9092
 _OF_THIS_NODE = ("node.id", "broker.id")
 SOLE_VOTER = ("127.0.0.1", 9193)
 """The address of a broker whose variables name no voters, as in a cluster with ZooKeeper."""

@@ -95,7 +95,8 @@ def _drive(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
     Args:
         received: the list of `interrupts`.
     """
-    results, numbers = [], interrupting_signals()
+    results = []
+    numbers = interrupting_signals()
     numbers = numbers if threading.current_thread() is threading.main_thread() else ()
     handlers = {number: signal.getsignal(number) for number in numbers}
 

@@ -6,7 +6,10 @@ from typing import Annotated, Any
 
 import typer
 
-_INPUT, _RESULTS, _PROGRAM, _RUNS = "Input", "Results", "The program", "Runs and reports"
+_INPUT = "Input"
+_RESULTS = "Results"
+_PROGRAM = "The program"
+_RUNS = "Runs and reports"
 
 
 def _option(panel: str, metavar: str, text: str, *names: str) -> Any:

@@ -200,7 +200,8 @@ def _options(kind: type[S], sections: Mapping[str, Mapping[str, _Help]]) -> Call
         lists = {name: tuple(each) for name, each in values.items() if isinstance(each, list)}
         return kind(**values | lists)
 
-    fields, parameters = {field.name: field for field in structs.fields(kind)}, []
+    fields = {field.name: field for field in structs.fields(kind)}
+    parameters = []
     titles = {name: title for title, section in sections.items() for name in section}
     for name, title in titles.items():
         text, metavar, least, most = sections[title][name]

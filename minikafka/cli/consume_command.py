@@ -114,7 +114,8 @@ def _decoded_line(
     if line_of is _json:
         return _json(record, decoded)
     texts = {part: each.json.encode() for part, each in decoded.items()}
-    key, value = texts.get("key", record.key), texts.get("value", record.value)
+    key = texts.get("key", record.key)
+    value = texts.get("value", record.value)
     return line_of(replace(record, key=key, value=value))
 
 

@@ -46,7 +46,8 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
     )
     listens = "listeners" in image.config
     data = options.data or _data_directory(image)
-    given, defaults = asdict(options), asdict(UpOptions())
+    given = asdict(options)
+    defaults = asdict(UpOptions())
     only_up = [
         name
         for name, value in given.items()

@@ -34,7 +34,8 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
     Args:
         common: the options `http` and `timeout`. A wait has a `timeout` of its own.
     """
-    verb, is_wait = verb_of(kind.name), issubclass(kind, WaitCall)
+    verb = verb_of(kind.name)
+    is_wait = issubclass(kind, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
     def command(*, http: str | None, power: bool = False, **given: Any) -> int:
@@ -79,9 +80,12 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
             int if is_broker else field.type if field.type in (int, float) else str, argument
         ]
         return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
-    shown, metavar = field.type, None
+    shown = field.type
+    metavar = None
     if shown == _CONFIGS:
-        shown, metavar, text = list[str] | None, "KEY=VALUE", f"{text} Can be repeated."
+        shown = list[str] | None
+        metavar = "KEY=VALUE"
+        text = f"{text} Can be repeated."
     elif get_origin(shown) is Literal:
         shown, metavar = str, "|".join(get_args(shown))
     elif field.default is None:

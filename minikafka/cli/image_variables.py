@@ -149,7 +149,8 @@ class _Variables:
 
     def take(self, name: str, default: str = "") -> str:
         """Remove a variable and return its text, or the text of the file in `NAME_FILE`."""
-        text, file = self.values.pop(name, ""), self.values.pop(f"{name}_FILE", "")
+        text = self.values.pop(name, "")
+        file = self.values.pop(f"{name}_FILE", "")
         return (_read(Path(file), f"{name}_FILE") if file else text) or default
 
     def configs(self) -> dict[str, str]:
@@ -295,11 +296,14 @@ class _Bitnami:
         # The image leaves the listeners to a JAAS file if no config maps them to their protocols.
         for listener in listeners if "listener.security.protocol.map" in given else ():
             prefix = f"listener.name.{listener.lower()}"
-            mechanisms, login, known = enabled, None, users
+            mechanisms = enabled
+            login = None
+            known = users
             if listener == given.get("inter.broker.listener.name", "INTERNAL").upper():
                 login = self._login("INTER_BROKER", "user")
             elif listener in given.get("controller.listener.names", "CONTROLLER").split(","):
-                login, known = self._login("CONTROLLER", "controller_user"), {}
+                login = self._login("CONTROLLER", "controller_user")
+                known = {}
                 mechanisms = given.get("sasl.mechanism.controller.protocol", "PLAIN")
                 found[f"{prefix}.sasl.enabled.mechanisms"] = mechanisms
             for each in re.findall(r"PLAIN|SCRAM-SHA-\d+", mechanisms):

@@ -33,7 +33,8 @@ def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
         shape = "NAME[:PARTITIONS[:RF]][:KEY=VALUE...], for example orders:6:3"
         raise ValueError(f"{option} must look like {shape}, not {text!r}")
     counts = [int(each) for each in numbers]
-    partitions, factor = counts[0] if counts else 1, counts[1] if len(counts) == 2 else None
+    partitions = counts[0] if counts else 1
+    factor = counts[1] if len(counts) == 2 else None
     return TopicSpec(name, partitions, factor, parse_pairs(option, configs))
 
 

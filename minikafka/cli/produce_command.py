@@ -122,7 +122,8 @@ def batches(records: Sequence[Outgoing]) -> Iterator[Sequence[Outgoing]]:
         full = size + weight > _BATCH_BYTES_MAX or position - start >= _BATCH_RECORDS_MAX
         if full and position > start:
             yield records[start:position]
-            start, size = position, 0
+            start = position
+            size = 0
         size += weight
     if start < len(records):
         yield records[start:]

@@ -79,7 +79,8 @@ async def _encoder(registry: RegistryClient, subject: str, name: str, option: st
     if name.isascii() and name.isdigit():
         schema = await registry.whole_schema(int(name))
     else:
-        path, is_file = Path(name), _is_file(name)
+        path = Path(name)
+        is_file = _is_file(name)
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
             return (await SchemaFiles(registry, option).encoder(subject, path, message))[1]

@@ -22,7 +22,8 @@ from minikafka.system import expand_home
 def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
     directory = Path(expand_home(directory))
-    listing, total = sys.stdout if only_list else sys.stderr, 0
+    listing = sys.stdout if only_list else sys.stderr
+    total = 0
     with failures_of("minikafka recover"):
         if not any(directory.rglob("meta.properties")):
             raise ValueError(
@@ -35,8 +36,10 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
             count, first, last, unread = 0, 0, 0, len(content)
             for batch in valid_batches(content):
                 records = consumer_records(place, batch, 0)
-                first, last = first if count else batch.base_offset, batch.last_offset
-                count, unread = count + len(records), unread - batch.size
+                first = first if count else batch.base_offset
+                last = batch.last_offset
+                count = count + len(records)
+                unread = unread - batch.size
                 print_lines(() if only_list else map(FORMATS["json"], records))
             if count:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"

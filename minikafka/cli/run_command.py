@@ -40,7 +40,9 @@ from minikafka.system import ProcessFamily, forward_signals
 
 COMMAND = "minikafka run"
 # The exit codes of a shell.
-NOT_EXECUTABLE, NOT_FOUND, SIGNALLED = 126, 127, 128
+NOT_EXECUTABLE = 126
+NOT_FOUND = 127
+SIGNALLED = 128
 
 _LOOPBACK = ("localhost", "127.", "[::1]")
 

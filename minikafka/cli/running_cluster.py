@@ -145,7 +145,8 @@ def _broker_row(broker: Mapping[str, Any]) -> Sequence[str]:
 
 
 def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Sequence[str]:
-    leader, watermark = partition["leader"], high_watermark(partition)
+    leader = partition["leader"]
+    watermark = high_watermark(partition)
     return (
         f"{topic['name']}-{partition['partition']}",
         "none" if leader is None else str(leader),

@@ -91,14 +91,16 @@ def _head(now: Snapshot) -> Text:
         count = cluster[f"{name}_partitions"]
         line.append(f"  {count} {name.replace('_', '-')}", style=style if count else "")
     line.append(f"\n{printable(cluster['bootstrap_servers'])}", style="dim")
-    line.no_wrap, line.overflow = True, "ellipsis"
+    line.no_wrap = True
+    line.overflow = "ellipsis"
     return line
 
 
 def _brokers(now: Snapshot) -> Table:
     table = _table("broker", "state", "leads", "address")
     for each in now.brokers:
-        state, style = str(each["state"]), ""
+        state = str(each["state"])
+        style = ""
         if state != "up" or each["fenced"] is not False:
             style = "red" if state == "down" else "yellow"
         if each["fenced"]:
@@ -127,7 +129,8 @@ def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
     for topic in now.topics:
         for state in topic["partitions"]:
             place = (topic["name"], state["partition"])
-            watermark, was = high_watermark(state), earlier.get(place)
+            watermark = high_watermark(state)
+            was = earlier.get(place)
             moved = 0 if watermark is None or was is None else max(0, watermark - was)
             lines.append(_Line(place, state, watermark, moved / passed if moved else 0.0))
     return lines

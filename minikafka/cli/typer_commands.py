@@ -67,7 +67,8 @@ def with_options_of(
             return command(shared(**{name: values.pop(name) for name in common}), **values)
 
         parameters = [*own, *common.values()]
-        combined.__name__, combined.__doc__ = command.__name__, command.__doc__
+        combined.__name__ = command.__name__
+        combined.__doc__ = command.__doc__
         combined.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
         combined.__annotations__ = {each.name: each.annotation for each in parameters}
         return combined

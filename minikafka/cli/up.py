@@ -47,8 +47,10 @@ if TYPE_CHECKING:
     from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
 BROKERS = 3
-HOST, PORT = "127.0.0.1", 9092
-HTTP_PORT, REGISTRY_PORT = 8080, 8081
+HOST = "127.0.0.1"
+PORT = 9092
+HTTP_PORT = 8080
+REGISTRY_PORT = 8081
 
 # Versions that current clients send, by API; Produce and Fetch need no schemas.
 _FIRST_ASKED: Mapping[ApiKey, Sequence[int]] = {
@@ -419,7 +421,8 @@ async def _preload(server: HttpServer | None) -> None:
 def _listen_failure(
     error: OSError, options: UpOptions, listeners: str | None, brokers: int
 ) -> str:
-    host, port = options.host or HOST, PORT if options.port is None else options.port
+    host = options.host or HOST
+    port = PORT if options.port is None else options.port
     if listeners and options.host is None and options.port is None:
         fix = "--port N replaces them with one on this machine, and --port 0 picks free ports"
         return f"cannot listen on {listeners}: {error.strerror or error}; {fix}"

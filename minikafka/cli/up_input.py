@@ -65,7 +65,8 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
     Raises:
         KafkaError: the brokers refuse a record.
     """
-    topic, client = str(source.topic), cluster.client()
+    topic = str(source.topic)
+    client = cluster.client()
     image = image_of(cluster)
     partitions = len(image.topics[topic].partitions)
     room = (

@@ -46,7 +46,8 @@ def on_this_machine(
     is_named = options.host or options.security or config.keys() & LISTENER_CONFIGS
     if not is_named and options.port is None and config.get("advertised.port", "").isdecimal():
         # Kafka 2 names a published port this way, and so does the image wurstmeister/kafka.
-        bound, published = 9092, int(config.pop("advertised.port"))
+        bound = 9092
+        published = int(config.pop("advertised.port"))
         if abs(published - bound) < brokers:  # the brokers' consecutive ports include both
             bound = published = min(bound, published)
         config["listeners"] = f"PLAINTEXT://{_LOOPBACK}:{bound}"
@@ -106,7 +107,8 @@ async def published_ports(cluster: AsyncCluster, command: str) -> AsyncIterator[
     async with AsyncExitStack() as stack:
         for broker, own in sorted(listeners.items()):
             for index, each in enumerate(own):
-                host, port = each.advertised.host, each.advertised.port
+                host = each.advertised.host
+                port = each.advertised.port
                 if not each.is_advertised or port == each.port or not is_this_machine(host):
                     continue
                 problem = f"the listener {each.name} advertises port {port}, which"

@@ -111,7 +111,8 @@ class BrokerFaults:
             RuntimeError: the broker is not running or does not exist.
         """
         fault = faults.Pause(broker, seconds)
-        node, hosting = self._brokers.running(broker), self._brokers.hosting
+        node = self._brokers.running(broker)
+        hosting = self._brokers.hosting
         node.pause()
         hosting.pause(broker, fault.seconds)
         self._pauses[broker] = pause = object()

@@ -62,10 +62,8 @@ class LinkOpener:
 
 def _login(security: ClusterSecurity) -> ClientLogin:
     assert security.link is not None
-    configs, modules = (
-        security.configs_of(security.link),
-        security.logins[security.link.name].modules,
-    )
+    configs = security.configs_of(security.link)
+    modules = security.logins[security.link.name].modules
     usable = [each for each in modules if each != "OAUTHBEARER"]
     given = (configs.text(_MECHANISM) or "").strip() if configs.is_set(_MECHANISM) else None
     mechanism = given or next(iter(usable), "PLAIN")

@@ -137,7 +137,8 @@ class Brokers:
             for broker, rack in stored.racks.items():
                 self.configs.setdefault(broker, self.config_of(broker, rack))
             self.ids = self.first_ids = tuple(stored.racks)
-            self.cluster_id, disks = stored.cluster_id, stored.first_voters
+            self.cluster_id = stored.cluster_id
+            disks = stored.first_voters
             # With the same seed, ids of topics and processes must not repeat an earlier run's.
             self.seeds = self.seeds.child(f"run-{stored.runs}")
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
@@ -191,7 +192,8 @@ class Brokers:
 
     async def start_node(self, broker: int, former: Node | None = None) -> Node:
         """Start a process of a broker, in a new node or in one after its `kill_broker`."""
-        config, seeds = self.configs[broker], self.next_seeds(broker)
+        config = self.configs[broker]
+        seeds = self.next_seeds(broker)
         self.starts[broker] = self.starts.get(broker, 0) + 1
         place = self.hosting.place(broker, self.listeners)
         node = former or self._make_node(broker, seeds, place)

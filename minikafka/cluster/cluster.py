@@ -162,7 +162,9 @@ class AsyncCluster:
         self._add_parts(own)
 
     def _add_parts(self, brokers: Brokers) -> None:
-        self._nodes, self._view, self._traffic = brokers.nodes, brokers.view, brokers.traffic
+        self._nodes = brokers.nodes
+        self._view = brokers.view
+        self._traffic = brokers.traffic
         self._waits = waits = Waits(brokers, self.overview)
         self._faults = RequestFaults(
             self._traffic, brokers.seeds, self._view, lambda: brokers.ids

@@ -93,5 +93,6 @@ def callers_level() -> int:
     """Return the `stacklevel` at which a warning names the line that called minikafka."""
     frame, level = sys._getframe(1), 1  # noqa: SLF001 - of Python
     while frame.f_back is not None and frame.f_globals["__name__"].startswith("minikafka."):
-        frame, level = frame.f_back, level + 1
+        frame = frame.f_back
+        level = level + 1
     return level

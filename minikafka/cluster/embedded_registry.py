@@ -46,7 +46,8 @@ class EmbeddedRegistry:
             raise ValueError("hosts are names of the schema registry: add schema_registry=True")
         for name in hosts:
             check_host("each name in hosts", name)
-        self._host, self._hosts = host or "127.0.0.1", tuple(hosts)
+        self._host = host or "127.0.0.1"
+        self._hosts = tuple(hosts)
         self.token: str | None = None
         self.listen: Callable[[SchemaRegistryServer], Awaitable[None]] = lambda new: new.start()
 

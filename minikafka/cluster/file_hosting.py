@@ -146,7 +146,8 @@ class FileHosting(LocalHosting):
             disks = {broker: self.directory_id(broker) for broker in new.first_brokers}
             new.first_voters = dict(list(disks.items())[:voters])
             return new
-        first, count = stored.first_brokers, len(stored.first_voters)
+        first = stored.first_brokers
+        count = len(stored.first_voters)
         if first != new.first_brokers or (is_given and voters != count):
             raise DataDirectoryRefused(
                 f"the cluster in {path} began with {named(first)}, and {count} of them as voters: "
@@ -179,7 +180,8 @@ class FileHosting(LocalHosting):
 
     def save(self) -> None:
         """Replace `cluster.json` durably with `stored`."""
-        stored, new = self.stored, self.path / f".{CLUSTER_FILE}"
+        stored = self.stored
+        new = self.path / f".{CLUSTER_FILE}"
         stored.last_broker = max(stored.last_broker, *stored.racks)
         with _refusals(self.path):
             with new.open("wb") as file:
@@ -250,7 +252,8 @@ class FileHosting(LocalHosting):
             self._restore_handler = None
         for broker in tuple(self._open):
             self._release(broker)
-        lock, self._lock = self._lock, None
+        lock = self._lock
+        self._lock = None
         if lock is not None:
             close_locked(lock)
         await super().close()
@@ -260,7 +263,8 @@ class FileHosting(LocalHosting):
 
     def _directory(self, broker: int, id_if_empty: UUID | None = None) -> DataDirectory:
         if broker not in self._open:
-            folder, cluster_id = self._folder(broker), self.stored.cluster_id
+            folder = self._folder(broker)
+            cluster_id = self.stored.cluster_id
             new_id = id_if_empty or self._directories.id(broker)
             with _refusals(folder):
                 self._open[broker] = DataDirectory(

@@ -38,7 +38,8 @@ def of_broker(
         # Look the method up by name, because a subclass of the cluster may override it.
         return getattr(self._cluster, method.__name__)(self.id, *args, **kwargs)
 
-    forwarded, signature = _like(method, returns), inspect.signature(method)
+    forwarded = _like(method, returns)
+    signature = inspect.signature(method)
     parameters = [each for each in signature.parameters.values() if each.name != "broker"]
     vars(forwarded)["__signature__"] = signature.replace(parameters=parameters)
     return forwarded
@@ -69,7 +70,8 @@ def blocking(
 def blocking(method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]: ...
 def blocking(method: Callable[..., Any]) -> Callable[..., Any]:
     """Return a method of a `Blocking` that runs `method` in the loop, and waits for its result."""
-    name, waits = method.__name__, is_async(method)
+    name = method.__name__
+    waits = is_async(method)
 
     @wraps(method)
     def call(self: Blocking, /, *args: Any, **kwargs: Any) -> Any:

@@ -133,14 +133,16 @@ class ClusterNetwork:
     def _ends(
         self, a: Endpoints, b: Endpoints
     ) -> tuple[tuple[Endpoint, ...], tuple[Endpoint, ...]]:
-        ones, others = _listed("a", a), _listed("b", b)
+        ones = _listed("a", a)
+        others = _listed("b", b)
         self._check((*ones, *others))
         if any(isinstance(a, str) and isinstance(b, str) for a in ones for b in others):
             raise ValueError("clients have no links to each other: name a broker at one end")
         return ones, others
 
     def _check(self, endpoints: Iterable[Endpoint]) -> None:
-        brokers, clients = self._brokers.ids, self._brokers.hosting.clients
+        brokers = self._brokers.ids
+        clients = self._brokers.hosting.clients
         for endpoint in endpoints:
             if isinstance(endpoint, str):
                 if endpoint not in clients:

@@ -104,7 +104,9 @@ class LocalHosting:
             start: starts a broker that is down.
             on_fault: functions that get each fault.
         """
-        self._nodes, self._start, self.on_fault = nodes, start, on_fault
+        self._nodes = nodes
+        self._start = start
+        self.on_fault = on_fault
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
@@ -288,7 +290,8 @@ class LocalHosting:
     async def close(self) -> None:
         """Close the port of `balance`, and release the reserved ports."""
         self.reserved_ports.release()
-        balanced, self._balanced = self._balanced, None
+        balanced = self._balanced
+        self._balanced = None
         if balanced is not None:
             await balanced.close()
 

@@ -169,7 +169,8 @@ class Node:
 
     def _made(self, listener: str, connection: Connection) -> None:
         """Watch whether the connection is idle, and apply the limits for connections."""
-        network, idle_max_ms = self._place.network, self.config.connections_max_idle_ms
+        network = self._place.network
+        idle_max_ms = self.config.connections_max_idle_ms
         # DIVERGENCE(idle-connections): connections of other brokers are not watched.
         connection.idle = IdleWatch(
             network.time, idle_max_ms, network.links, connection.expire, connection.silence
@@ -301,7 +302,8 @@ class Node:
         await self._start_broker()
 
     async def _start_broker(self) -> None:
-        place, former = self._place, self._broker
+        place = self._place
+        former = self._broker
         configured = self.config.explicit.get("listeners", "")
         self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
         reached_at = self.port if self._broker_server is None else self._broker_server.port
@@ -341,7 +343,8 @@ class Node:
         self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
 
     def _log_memory_max_bytes(self) -> int | None:
-        place, given = self._place, self.config.log_memory_max_bytes
+        place = self._place
+        given = self.config.log_memory_max_bytes
         if place.log_memory_max_bytes is not None or place.log_directory == ZERO_ID:
             return place.log_memory_max_bytes
         return LOG_MEMORY_MAX_BYTES if given is None else given
@@ -504,7 +507,9 @@ class Node:
         self, config: BrokerConfig, seeds: Seeds, place: BrokerLocation
     ) -> None:
         """Start a new broker after `kill_broker`."""
-        self.config, self._seeds, self._place = config, seeds, place
+        self.config = config
+        self._seeds = seeds
+        self._place = place
         await self._start_broker()
 
     async def lose_power(self) -> None:

@@ -178,7 +178,8 @@ class ClusterView:
         numbers = self.partitions(topic) if partition is None else [partition]
         found: list[Record] = []
         for number in numbers:
-            log, place = self.leader_log(topic, number), TopicPartition(topic, number)
+            log = self.leader_log(topic, number)
+            place = TopicPartition(topic, number)
             if log is None:
                 raise KafkaError(
                     ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no running leader"

@@ -48,7 +48,8 @@ def replica_state(log: PartitionLog) -> ReplicaState:
 
 def readable_batches(log: PartitionLog, isolation: Isolation) -> Sequence[Batch]:
     """Return the batches of a log that consumers may read."""
-    start, end = log.log_start_offset, log.high_watermark
+    start = log.log_start_offset
+    end = log.high_watermark
     if isolation == "read_committed":
         end = log.last_stable_offset
     if start >= end:

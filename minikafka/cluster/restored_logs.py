@@ -101,7 +101,8 @@ def _with_topic(
     image: MetadataImage, later: MetadataImage, name: str, brokers: Collection[int]
 ) -> MetadataImage:
     """Return the image with a topic that was created later, if `brokers` has its replicas."""
-    topic, key = later.topics.get(name), (TOPIC_RESOURCE, name)
+    topic = later.topics.get(name)
+    key = (TOPIC_RESOURCE, name)
     if topic is None or name in image.topics:
         return image
     placed = [each.replicas for each in topic.partitions]
@@ -125,7 +126,8 @@ def _is_open(disks: Disks, place: TopicPartition) -> bool:
 
 def _stored_log(storage: Storage, image: MetadataImage, place: TopicPartition) -> PartitionLog:
     """Open a log of a broker that is down; it is empty if the broker has no such replica."""
-    topic_id, name = image.topics[place.topic].topic_id, str(place)
+    topic_id = image.topics[place.topic].topic_id
+    name = str(place)
     claim_directory(storage, name, topic_id)
     return PartitionLog(place, topic_id, image.topic_config(place.topic), storage, name=name)
 

@@ -187,7 +187,8 @@ class Snapshots:
         from minikafka.cluster.restored_logs import ContinuedLogs
         from minikafka.cluster.rewinding import can_rewind
 
-        brokers, hosting = self._brokers, snapshot.hosting
+        brokers = self._brokers
+        hosting = snapshot.hosting
         await self._end_faults(hosting)
         members = self._running_members(snapshot)
         if not keep:
@@ -301,7 +302,8 @@ class Snapshots:
         self, snapshot: SavedCluster, members: Collection[Member]
     ) -> tuple[set[str], list[str]]:
         """Return the groups that can continue, and a warning for each one that loses a topic."""
-        groups, problems = {name for name, _ in members}, []
+        groups = {name for name, _ in members}
+        problems = []
         # Provisional members get no warning: a test may just have left its consumer open.
         lasting = {name for name, _ in snapshot.members.keys() - self._provisional}
         for name in sorted(groups):

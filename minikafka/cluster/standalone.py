@@ -104,7 +104,8 @@ def _refuse_anonymous_brokers(config: Mapping[str, str]) -> None:
 
     Kafka's brokers cannot register then. This listener checks no permissions, so it would be open.
     """
-    authorizer, name = authorizer_config(config), config.get("controller.listener.names")
+    authorizer = authorizer_config(config)
+    name = config.get("controller.listener.names")
     if authorizer is None or not name or authorizer.allow_everyone_if_no_acl_found:
         return
     if "User:ANONYMOUS" not in authorizer.super_users:
@@ -215,7 +216,8 @@ class StandaloneBroker:
             raise
 
     def _make_node(self, loop: asyncio.AbstractEventLoop) -> Node:
-        options, security = self.options, self.security.cluster
+        options = self.options
+        security = self.security.cluster
         needed = {} if security is None else security.configs
         given = {**get_release(options.release).config, **options.config, **needed}
         config = BrokerConfig.parse(options.node_id, given, options.release)
@@ -346,7 +348,8 @@ class StandaloneBroker:
         timeout_s = self._node.config.initial_broker_registration_timeout_ms / 1000
         loop = asyncio.get_running_loop()
         if not self._node.config.broker_registration_enable:
-            metadata, clock = self._node.broker.metadata, self._node.broker.clock
+            metadata = self._node.broker.metadata
+            clock = self._node.broker.clock
             deadline_ms = clock.monotonic_ms() + int(timeout_s * 1000)
             if not await metadata.wait_for_controller(deadline_ms):
                 raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")

@@ -25,7 +25,8 @@ _NAMES_MAX = 3
 
 def config_notes(broker: Broker, given: Collection[str]) -> Iterator[str]:
     """Yield a line for each of these static configs that the stored metadata overrides."""
-    image, config = broker.image, broker.config
+    image = broker.image
+    config = broker.config
     for entity in ("", str(broker.node_id)):
         option = f"--entity-name {entity}" if entity else "--entity-default"
         for name, stored in image.configs.get((BROKER_RESOURCE, entity), {}).items():

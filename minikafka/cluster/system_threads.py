@@ -38,7 +38,8 @@ def patch_may_follow() -> Iterator[None]:
 
 def _patcher() -> Any:
     """Return the module of gevent or eventlet that has patched this process, or None."""
-    gevent, eventlet = sys.modules.get("gevent.monkey"), sys.modules.get("eventlet.patcher")
+    gevent = sys.modules.get("gevent.monkey")
+    eventlet = sys.modules.get("eventlet.patcher")
     if getattr(gevent, "saved", None):
         return gevent
     return eventlet if getattr(eventlet, "already_patched", None) else None
@@ -62,7 +63,8 @@ def _original(patcher: Any, module: str, name: str) -> Any:
     if patcher.__name__ == "gevent.monkey":
         return patcher.get_original(module, name)
     # eventlet imports the module again, and `selectors` must get the original `select` then.
-    patched, sys.modules["select"] = import_module("select"), patcher.original("select")
+    patched = import_module("select")
+    sys.modules["select"] = patcher.original("select")
     try:
         return getattr(patcher.original(module), name)
     finally:

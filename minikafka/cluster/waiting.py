@@ -86,7 +86,8 @@ class Changes:
     def note(self) -> None:
         """Wake all waiters; cheap if there are none."""
         if self._waiters:
-            waiters, self._waiters = self._waiters, []
+            waiters = self._waiters
+            self._waiters = []
             for waiter in waiters:
                 _settle(waiter)
 

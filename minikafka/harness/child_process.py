@@ -54,7 +54,8 @@ class ChildProcess(asyncio.SubprocessProtocol):
         streams: Collection[int] = (),
         may_detach: bool = False,
     ) -> None:
-        self._command, self._on_line = command, on_line
+        self._command = command
+        self._on_line = on_line
         self.family = ProcessFamily()
         environment = {**os.environ, **variables, **self.family.variables}
         self._options = {"env": environment, "cwd": folder, **detached()}
@@ -67,7 +68,8 @@ class ChildProcess(asyncio.SubprocessProtocol):
 
     async def start(self) -> None:
         """Start the command; raise `start_error` if the operating system cannot."""
-        loop, command = asyncio.get_running_loop(), self._command
+        loop = asyncio.get_running_loop()
+        command = self._command
         self._file = tempfile.TemporaryFile()  # noqa: SIM115 - closed when the process ends
         out, errors = (PIPE if fd in self._rests else self._file for fd in (1, 2))
         options = {**self._options, "stdin": DEVNULL, "stdout": out, "stderr": errors}
@@ -143,7 +145,8 @@ class ChildProcess(asyncio.SubprocessProtocol):
         """The exit code with the last lines of `tail`, unless it is 0."""
         if self.is_running or not self.exit_code:
             return None
-        ending, lines = how_it_ended(self.exit_code), self.tail.splitlines()[-3:]
+        ending = how_it_ended(self.exit_code)
+        lines = self.tail.splitlines()[-3:]
         return f"{ending}; its last output: {' | '.join(lines)}" if lines else ending
 
     def write(self, line: bytes | None) -> None:

@@ -163,7 +163,8 @@ class RecordMaker:
 
     def _record(self, topic: str, text: str, *, is_template: bool) -> InputRecord:
         self._counts[topic] += 1
-        number, partitions = self._counts.total(), self._topics[topic]
+        number = self._counts.total()
+        partitions = self._topics[topic]
         name = record_name(topic, number)
 
         def fill(template: str) -> bytes:

@@ -26,7 +26,8 @@ _NOT_WHOLE = ("value_size", "key_error", "payload_error")
 
 # Numbers stay text: a float would change their digits.
 _DECODER = json.JSONDecoder(parse_float=Raw, parse_constant=Raw)
-_SPACES, _COMMA = re.compile(r"\s*"), re.compile(r"\s*,?\s*")
+_SPACES = re.compile(r"\s*")
+_COMMA = re.compile(r"\s*,?\s*")
 _LAYOUT = re.compile(r'("(?:[^"\\]|\\.)*+")|([,:])|\s+')
 _LOG_LINE = r"\[[^][\n\"]*\] *[^,\s]"  # for example `[INFO] a, b,`
 _DOCUMENT = re.compile(

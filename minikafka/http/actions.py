@@ -66,7 +66,8 @@ async def take_snapshot(call: Call) -> dict[str, Any]:
 
 async def restore_snapshot(call: Call) -> dict[str, Any]:
     """Return the cluster to a saved state."""
-    server, number = call.server, call.given["id"]
+    server = call.server
+    number = call.given["id"]
     async with server.broker_lock:
         snapshot = server.snapshots.pop(number, None)
         if snapshot is None:

@@ -70,7 +70,8 @@ PAGE_HEADERS: Mapping[str, str] = {
 }
 PING_SECONDS = 15.0
 
-_NO_ROUTE, _PAGE = "none", "console"
+_NO_ROUTE = "none"
+_PAGE = "console"
 _DEFAULT_MEDIA: Media = "json"
 
 
@@ -108,7 +109,8 @@ class App:
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
         """Return the response to a request; never raises for a request that fails."""
-        name, media = _NO_ROUTE, _DEFAULT_MEDIA
+        name = _NO_ROUTE
+        media = _DEFAULT_MEDIA
         page = pages().get(request.rel_url.raw_path)
         try:
             is_page = page is not None

@@ -92,7 +92,8 @@ async def get_broker_actions(call: Call) -> dict[str, Any]:
 
 
 def _actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
-    label, route = kind.name.replace("_", " ").capitalize(), kind.name.replace("_", "-")
+    label = kind.name.replace("_", " ").capitalize()
+    route = kind.name.replace("_", "-")
     common = {"states": _STATES.get(kind, ("up",)), "erases": kind is ReplaceDisk}
     yield {"label": label, "route": route, "summary": kind.summary(), **common}
     for field, text in kind.arguments():
@@ -104,7 +105,8 @@ def _actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
 
 def _route(kind: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
-    path, handler = verb_of(kind.name), partial(_cause, kind, {})
+    path = verb_of(kind.name)
+    handler = partial(_cause, kind, {})
     fields = _fields(kind)
     if issubclass(kind, BrokerFault):
         return _of_broker(path, kind.summary(), handler, fields or Fields)
@@ -229,7 +231,8 @@ class ConnectionsBody(Fields):
 
 
 async def _connections(call: Call) -> dict[str, Any]:
-    client_id, broker = call.given["client_id"], call.given["broker"]
+    client_id = call.given["client_id"]
+    broker = call.given["broker"]
     found = [
         structs.asdict(each)
         for each in call.cluster.connections

@@ -123,13 +123,15 @@ async def _transactions_at(cluster: AsyncCluster, broker: int) -> list[dict[str,
         "producer_id_filters": [],
         "duration_filter": -1,
     }
-    key, version = ApiKey.LIST_TRANSACTIONS, _LIST_TRANSACTIONS_VERSION
+    key = ApiKey.LIST_TRANSACTIONS
+    version = _LIST_TRANSACTIONS_VERSION
     listed = await ask_broker(cluster, broker, key, version, everything)
     names = [each.transactional_id for each in listed.transaction_states]
     if not names:
         return []
     wanted: Shape = {"transactional_ids": names}
-    key, version = ApiKey.DESCRIBE_TRANSACTIONS, _DESCRIBE_TRANSACTIONS_VERSION
+    key = ApiKey.DESCRIBE_TRANSACTIONS
+    version = _DESCRIBE_TRANSACTIONS_VERSION
     answer = await ask_broker(cluster, broker, key, version, wanted)
     return [
         _transaction(each, broker)

@@ -177,7 +177,8 @@ class Feed:
         """Send the changes since the last poll; return the previous state."""
         async with self._refreshing:
             steps = overview_steps(brokers_of(self._cluster))
-            before, now = self._latest, await _in_turns(steps)
+            before = self._latest
+            now = await _in_turns(steps)
             for event in await _in_turns(change_steps(before, now)):
                 if event.kind == "topic_created" and not self._has_polled:
                     event.data["existed"] = True  # the time of its creation is unknown

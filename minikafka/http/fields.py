@@ -86,7 +86,8 @@ def _blob(kind: type, value: object) -> Blob:
 
 def _parts(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
     """Yield the step of the path, the value and the type of each part of a value."""
-    origin, inner = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    inner = get_args(kind)
     if origin in (Annotated, Union, UnionType):
         for each in inner[:1] if origin is Annotated else inner:
             yield from _parts(value, each)
@@ -125,7 +126,8 @@ def _message(where: str, value: object, kind: Any, problem: str) -> str:
 
 def _alternatives(kind: Any) -> list[inspect.Type]:
     """Return the types of a union, or the one type, without their descriptions."""
-    waiting, found = [inspect.type_info(kind)], []
+    waiting = [inspect.type_info(kind)]
+    found = []
     for each in waiting:
         if isinstance(each, inspect.Metadata):
             waiting.append(each.type)

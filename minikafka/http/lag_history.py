@@ -44,7 +44,8 @@ class LagHistory:
             if not samples:
                 del self._samples[name]
         for group in groups:
-            name, lags = group["group_id"], [each["lag"] for each in group["offsets"]]
+            name = group["group_id"]
+            lags = [each["lag"] for each in group["offsets"]]
             has_room = name in self._samples or len(self._samples) < GROUPS_MAX
             if lags and None not in lags and has_room:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))

@@ -32,7 +32,8 @@ _FETCH_BYTES = 32 << 10
 _KEPT_BYTES_MAX = 4 << 20
 _RECORDS_AT_ONCE = 250
 """Parsing them takes about half a millisecond."""
-_EARLIEST, _LATEST = -2, -1
+_EARLIEST = -2
+_LATEST = -1
 
 
 class PartitionReader:
@@ -48,7 +49,9 @@ class PartitionReader:
     def __init__(
         self, cluster: AsyncCluster, place: TopicPartition, isolation: Isolation
     ) -> None:
-        self._cluster, self.place, self._isolation = cluster, place, isolation
+        self._cluster = cluster
+        self.place = place
+        self._isolation = isolation
         self._client = cluster.client(client_id=MANAGEMENT_CLIENT)
         self.start = self.end = 0
         self.records: deque[DecodedRecord] = deque()

@@ -25,7 +25,8 @@ _TIMEOUT_MS = 10_000
 
 async def append_records(call: Call) -> dict[str, Any]:
     """Append the records as one batch, with the given producer id, epoch and sequence."""
-    given, body = call.given, call.body
+    given = call.given
+    body = call.body
     sending = call.cluster.client().produce(
         given["topic"],
         given["partition"],
@@ -46,7 +47,8 @@ async def append_records(call: Call) -> dict[str, Any]:
 
 async def append_record(call: Call) -> dict[str, Any]:
     """Append one record, encoded with its schemas, to the partition of its key or a given one."""
-    body, topic = call.body, call.given["topic"]
+    body = call.body
+    topic = call.given["topic"]
     numbers = partitions_of(call.cluster, topic, body.partition)
     for part, choice in (("key", body.key_schema), ("value", body.value_schema)):
         if choice is not None:

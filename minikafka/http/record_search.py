@@ -28,7 +28,8 @@ SLICE_RECORDS, SLICE_BYTES, SLICE_SECONDS = 20_000, 32 << 20, 3.0
 RESPONSE_BYTES = 4 << 20
 """A response ends with the record that reaches this size."""
 
-_DECODED_RECORDS, _DECODED_BYTES = 1_000, 256 << 10
+_DECODED_RECORDS = 1_000
+_DECODED_BYTES = 256 << 10
 _STEP_RECORDS = 100
 """The brokers run after each step, which takes less than a millisecond."""
 
@@ -117,7 +118,9 @@ class _Search:
 
     async def open(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
-        body, cluster, topic = self._body, self._call.cluster, self._call.given["topic"]
+        body = self._body
+        cluster = self._call.cluster
+        topic = self._call.given["topic"]
         ranges = body.ranges
         if ranges is None:
             ranges = [
@@ -189,7 +192,8 @@ class _Search:
 
     async def run(self) -> None:
         """Search until the response is full, or the slice or the offsets end."""
-        body, matches = self._body, matcher(self._body.text)
+        body = self._body
+        matches = matcher(self._body.text)
         searched_bytes = found_bytes = 0
         now = asyncio.get_running_loop().time
         deadline = now() + SLICE_SECONDS

@@ -18,7 +18,8 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import ask_broker
 from minikafka.http.routes import Call
 
-_APPLY_POLLS_MAX, _APPLY_POLL_S = 100, 0.02
+_APPLY_POLLS_MAX = 100
+_APPLY_POLL_S = 0.02
 _SOURCES = {
     1: "DYNAMIC_TOPIC_CONFIG",
     2: "DYNAMIC_BROKER_CONFIG",

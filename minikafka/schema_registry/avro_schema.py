@@ -219,12 +219,15 @@ class _Comparison:
     """Compares the types of a reader and a writer. The context of a pair is its path."""
 
     def __init__(self, reader_name: str, writer_name: str) -> None:
-        self._reader, self._writer = reader_name, writer_name
+        self._reader = reader_name
+        self._writer = writer_name
         self._branches: dict[int, dict[str, list[AvroType]]] = {}
 
     def compare(self, pair: TypePair) -> Comparing:
         """Yield why the first type cannot read all data of the other one."""
-        reader, writer, path = pair.one, pair.other, pair.context[:PATH_LENGTH_MAX]
+        reader = pair.one
+        writer = pair.other
+        path = pair.context[:PATH_LENGTH_MAX]
         place = path or "/"
         if writer.kind == "union":
             yield from self._compare_branches(reader, writer, path)

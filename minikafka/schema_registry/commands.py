@@ -113,7 +113,8 @@ class RegistryCommands:
     ) -> Decision[StoredSchema]:
         imports = self._check_mode(subject, request)
         state = self._state
-        kept, config = state.versions(subject), self.config_in_scope(subject)
+        kept = state.versions(subject)
+        config = self.config_in_scope(subject)
         schema, parsed = self._prepared(
             subject, request, is_new=not imports, normalize=normalize
         )
@@ -226,7 +227,8 @@ class RegistryCommands:
                 raise invalid_schema("Empty schema")
             found = replace(latest, version=0, id=-1)
         else:
-            kind, references = request.schema_type or "AVRO", request.references or ()
+            kind = request.schema_type or "AVRO"
+            references = request.references or ()
             found = StoredSchema(subject, 0, -1, request.schema or "", kind, references)
         before = (None, None) if latest is None else (latest.metadata, latest.rule_set)
         metadata = _merged(

@@ -223,7 +223,8 @@ class _Parser:
         return self._build.sequence([check, self._build.char(_ANY)])
 
     def _group(self, depth: int) -> Part | None:
-        outer, kind = self._flags, None
+        outer = self._flags
+        kind = None
         if self._next() == "?":
             found = self._read(_GROUP) or self._fail("unknown kind of group")
             kind, name, added, removed, end = found.groups()
@@ -309,7 +310,8 @@ class _Parser:
         """Read a class after its opening bracket."""
         if depth > _NEST_MAX:
             self._fail(f"classes are nested more than {_NEST_MAX} levels deep")
-        negated, begin = self._skip("^"), self._at
+        negated = self._skip("^")
+        begin = self._at
         unions: list[list[_Class]] = [[]]  # `&&` intersects them
         while self._at == begin or not self._skip("]"):
             spend(5)

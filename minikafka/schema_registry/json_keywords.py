@@ -135,7 +135,8 @@ def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapp
     """
     if draft != MODERN and "$ref" in node:
         node = {"$ref": node["$ref"]}
-    shapes, found = _KEYWORDS[draft], {}
+    shapes = _KEYWORDS[draft]
+    found = {}
     for keyword, value in node.items():
         spend(2)
         if keyword in shapes and (draft != MODERN or _NEEDS.get(keyword, keyword) in node):

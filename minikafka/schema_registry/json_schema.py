@@ -92,7 +92,8 @@ class _Comparison:
     """Compares schemas of two documents. Paths of changes are relative to the compared pair."""
 
     def __init__(self, old: JsonDocuments, new: JsonDocuments) -> None:
-        self._old, self._new = old, new
+        self._old = old
+        self._new = new
         self._patterns: dict[str, JavaPattern] = {}
         self._digests: dict[int, bytes] = {}
 
@@ -139,7 +140,8 @@ class _Comparison:
     # --- combinations ----------------------------------------------------------------------
 
     def _compare_combinations(self, old: JsonType, new: JsonType) -> Comparing:
-        single_old, single_new = len(old.parts) == 1, len(new.parts) == 1
+        single_old = len(old.parts) == 1
+        single_new = len(new.parts) == 1
         is_wider = (
             new.kind == "anyOf"
             or (single_old and (single_new or new.kind == "oneOf"))
@@ -148,7 +150,8 @@ class _Comparison:
         if old.kind != new.kind and not is_wider:
             yield SchemaChange("COMBINED_TYPE_CHANGED", "")
             return
-        before, after = self._distinct(old, self._old), self._distinct(new, self._new)
+        before = self._distinct(old, self._old)
+        after = self._distinct(new, self._new)
         if len(before) < len(after) and new.kind == "allOf":
             yield SchemaChange("PRODUCT_TYPE_EXTENDED", "")
         if len(before) > len(after) and old.kind != "allOf":
@@ -250,7 +253,8 @@ class _Comparison:
         for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
             for name, needs in new.keywords.get(keyword, {}).items():
                 spend(3)
-                path, former = f"dependencies/{name}", _dependency(old, name, needs)
+                path = f"dependencies/{name}"
+                former = _dependency(old, name, needs)
                 if not isinstance(needs, list):
                     if former is None:
                         yield SchemaChange("DEPENDENCY_SCHEMA_ADDED", f"/{path}")
@@ -328,7 +332,9 @@ class _Matching:
         more: Mapping[object, Any],
         pair: Callable[[Any, Any], TypePair],
     ) -> None:
-        self._fewer, self._more, self._pair = fewer, more, pair
+        self._fewer = fewer
+        self._more = more
+        self._pair = pair
         self._owners: dict[object, object] = {}
         self._partners: dict[object, object] = {}
         self._free: deque[object] = deque()
@@ -376,7 +382,8 @@ class _Matching:
 
 def _sufficient_parts(old: JsonType, new: JsonType) -> Iterator[tuple[Any, Any]]:
     """Yield the pairs of which one suffices, if only one side is a combination."""
-    combined_old, combined_new = old.kind in COMBINATIONS, new.kind in COMBINATIONS
+    combined_old = old.kind in COMBINATIONS
+    combined_new = new.kind in COMBINATIONS
     if combined_new and not combined_old and (new.kind != "allOf" or len(new.parts) == 1):
         yield from ((old, part) for part in new.parts)
     if combined_old and not combined_new and (old.kind == "allOf" or len(old.parts) == 1):
@@ -442,7 +449,8 @@ def _compare_constants(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
 
 
 def _compare_enums(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    before, after = _values(old.keywords["enum"]), _values(new.keywords["enum"])
+    before = _values(old.keywords["enum"])
+    after = _values(new.keywords["enum"])
     if not before <= after:
         yield SchemaChange(
             f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum"
@@ -460,7 +468,8 @@ def _values(values: list[Any]) -> set[bytes]:
 
 def _compare_strings(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     yield from _limits(old.keywords, new.keywords, "maxLength", "minLength")
-    before, after = old.keywords.get("pattern"), new.keywords.get("pattern")
+    before = old.keywords.get("pattern")
+    after = new.keywords.get("pattern")
     if after is not None and before != after:
         part = "ADDED" if before is None else "CHANGED"
         yield SchemaChange(f"PATTERN_{part}", "/pattern")
@@ -469,7 +478,8 @@ def _compare_strings(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
 def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
     yield from _limits(old.keywords, new.keywords, "maximum", "minimum")
     yield from _limits(old.keywords, new.keywords, "exclusiveMaximum", "exclusiveMinimum")
-    before, after = old.keywords.get("multipleOf"), new.keywords.get("multipleOf")
+    before = old.keywords.get("multipleOf")
+    after = new.keywords.get("multipleOf")
     if after is not None:
         if before is None:
             yield SchemaChange("MULTIPLE_OF_ADDED", "/multipleOf")

@@ -199,7 +199,8 @@ class JsonDocuments:
             node = self._by_uri.get(f"{base}#{fragment}")
             problem = "names an anchor that does not exist"
         else:
-            node, problem = _pointed_at(node, fragment), "leads nowhere"
+            node = _pointed_at(node, fragment)
+            problem = "leads nowhere"
         if isinstance(node, dict | bool):
             return node
         if self._strict:

@@ -45,7 +45,8 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
         seen.update(key for key in node if key != "$schema" or isinstance(node[key], str))
         return node
 
-    referencing, drafts = library("referencing"), library("referencing.jsonschema")
+    referencing = library("referencing")
+    drafts = library("referencing.jsonschema")
     found = [
         (uri, json.loads(text, object_hook=without_draft)) for uri, text in schema.references
     ]
@@ -106,8 +107,10 @@ class _OwnKeywords:
     """The keywords that replace the `usual` ones of the library; each is a `_Keyword`."""
 
     def __init__(self, usual: dict[str, _Keyword], *, is_bounded: bool) -> None:
-        self._usual, self._is_bounded = usual, is_bounded
-        self._error, self._parsed = library("jsonschema").ValidationError, cache(JavaPattern)
+        self._usual = usual
+        self._is_bounded = is_bounded
+        self._error = library("jsonschema").ValidationError
+        self._parsed = cache(JavaPattern)
         self.by_name: dict[str, _Keyword] = {
             "pattern": self._pattern,
             "patternProperties": self._pattern_properties,

@@ -35,7 +35,8 @@ _LABELS = {
     ast.FieldCardinality.REPEATED: _Field.LABEL_REPEATED,
 }
 _CARDINALITIES = {label: cardinality for cardinality, label in _LABELS.items()}
-_FIELD_NUMBER_MAX, _ENUM_NUMBER_MAX = 2**29 - 1, 2**31 - 1
+_FIELD_NUMBER_MAX = 2**29 - 1
+_ENUM_NUMBER_MAX = 2**31 - 1
 
 # The options in which Confluent's serializers keep tags, and the scale of decimals.
 _META = """
@@ -54,7 +55,8 @@ def _file_class() -> Any:
     """Return a `FileDescriptorProto` with Confluent's options, and without those of this process."""
     pool = descriptor_pool.DescriptorPool()
     pool.AddSerializedFile(pb.DESCRIPTOR.serialized_pb)
-    file, meta = parse_proto(_META), pb.FileDescriptorProto(name="confluent/meta.proto")
+    file = parse_proto(_META)
+    meta = pb.FileDescriptorProto(name="confluent/meta.proto")
     _Writer(file, ProtobufTypes(file, {}), ()).fill_file(meta)
     pool.Add(meta)
     classes = message_factory.GetMessageClassesForFiles([pb.DESCRIPTOR.name, meta.name], pool)
@@ -87,7 +89,8 @@ def _file(found: Any) -> ast.File:
     if found.syntax == "editions":
         raise InvalidSchema("editions are not supported: use proto2 or proto3")
     elements: list[Any] = [ast.Package(_text(found.package))] if found.package else []
-    public, weak = set(found.public_dependency), set(found.weak_dependency)
+    public = set(found.public_dependency)
+    weak = set(found.weak_dependency)
     for number, name in enumerate(found.dependency):
         elements.append(ast.Import(_text(name), weak=number in weak, public=number in public))
     elements += _options(found)
@@ -234,7 +237,9 @@ def serialized_file(file: ast.File, types: ProtobufTypes, imported: Collection[s
 
 class _Writer:
     def __init__(self, file: ast.File, types: ProtobufTypes, imported: Collection[str]) -> None:
-        self._file, self._types, self._imported = file, types, imported
+        self._file = file
+        self._types = types
+        self._imported = imported
 
     def fill_file(self, made: Any) -> None:
         """Fill the descriptor of the file."""
@@ -301,7 +306,8 @@ class _Writer:
 
     def _fill_field(self, made: Any, found: Any, messages: Any, scope: str) -> None:
         spend(5)
-        made.name, made.number = found.name, found.number
+        made.name = found.name
+        made.number = found.number
         if isinstance(found, ast.MapField):
             words = (word[:1].upper() + word[1:] for word in found.name.split("_"))
             entry = messages.add(name=f"{''.join(words)}Entry")
@@ -311,7 +317,8 @@ class _Writer:
                 (2, "value", found.value_type),
             ):
                 self._fill_field(entry.field.add(), ast.Field(name, number, kind), None, scope)
-            made.label, made.type = _Field.LABEL_REPEATED, _Field.TYPE_MESSAGE
+            made.label = _Field.LABEL_REPEATED
+            made.type = _Field.TYPE_MESSAGE
             made.type_name = entry.name
         else:
             made.label = _LABELS[found.cardinality or ast.FieldCardinality.OPTIONAL]

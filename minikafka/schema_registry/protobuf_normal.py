@@ -116,7 +116,8 @@ class _Rewriter:
 
     def _element(self, found: Any, scope: str) -> Any:
         if isinstance(found, ast.Field):
-            kind, options = self._type(found.type, scope), self._options(found.options, scope)
+            kind = self._type(found.type, scope)
+            options = self._options(found.options, scope)
             return ast.Field(found.name, found.number, kind, found.cardinality, options)
         if isinstance(found, ast.MapField):
             found = replace(found, value_type=self._type(found.value_type, scope))
@@ -163,7 +164,8 @@ class _Rewriter:
         merged: set[str] = set()
         for option in options:
             spend(5)
-            name, value = option.name, option.value
+            name = option.name
+            value = option.value
             custom = _CUSTOM.fullmatch(name)
             if custom and (known := self._types.find_extension(custom[1], scope)):
                 name = f"({known[0]})"

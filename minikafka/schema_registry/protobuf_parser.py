@@ -79,7 +79,9 @@ def literal_of(entries: list[tuple[str, Any]]) -> ast.MessageLiteral:
 class _Parser:
     def __init__(self, text: str) -> None:
         self._text = text
-        self._token, self._begin, self._end = "", 0, 0
+        self._token = ""
+        self._begin = 0
+        self._end = 0
         self._depth = 0
         self._take()
 
@@ -263,7 +265,8 @@ class _Parser:
 
     def _method(self) -> ast.Method:
         self._expect("rpc")
-        name, taken = self._word(), self._message_type()
+        name = self._word()
+        taken = self._message_type()
         self._expect("returns")
         method = ast.Method(name, taken, self._message_type())
         if not self._skip(";"):

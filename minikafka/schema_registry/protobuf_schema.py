@@ -201,7 +201,8 @@ def changed_encodings(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChan
 
 class _Comparison:
     def __init__(self, old: ProtobufTypes, new: ProtobufTypes) -> None:
-        self._old, self._new = old, new
+        self._old = old
+        self._new = new
 
     def compare(self, pair: TypePair) -> Comparing:
         """Yield the changes of two files, or of two messages with their path as the context."""
@@ -231,7 +232,8 @@ class _Comparison:
         )
         for number in sorted({**before.fields, **after.fields}):
             spend(4)
-            former, field = before.fields.get(number), after.fields.get(number)
+            former = before.fields.get(number)
+            field = after.fields.get(number)
             place = path if field is None or not field.one_of else f"{path}/{field.one_of}"
             if former is None:
                 if field is not None and field.label == "required":
@@ -260,7 +262,8 @@ class _Comparison:
         for old_name, new_name in pairs:
             old_type = self._old.find(old_name, before.full_name)
             new_type = self._new.find(new_name, after.full_name)
-            old_code, new_code = _encoding(old_name, old_type), _encoding(new_name, new_type)
+            old_code = _encoding(old_name, old_type)
+            new_code = _encoding(new_name, new_type)
             if (old_code is None) != (new_code is None):
                 yield SchemaChange("FIELD_KIND_CHANGED", path)
             elif old_code is None:

@@ -120,7 +120,8 @@ class ProtobufTypes:
 def _resolved(name: str, scope: str, known: Mapping[str, object]) -> str:
     """Return the full name in the innermost scope that has the name, or ""."""
     if name.startswith("."):
-        name, scope = name[1:], ""
+        name = name[1:]
+        scope = ""
     while True:
         full_name = f"{scope}.{name}" if scope else name
         spend(1 + len(full_name) // 100)

@@ -31,7 +31,8 @@ Call it inside of `counting_steps`, because a few bytes can stand for billions o
 """
 
 _JSON = msgspec.json.Encoder(decimal_format="number")
-_ID_END, _GUID_END = 5, 17
+_ID_END = 5
+_GUID_END = 17
 _HEADERS = {"key": "__key_schema_id", "value": "__value_schema_id"}
 
 

@@ -92,7 +92,8 @@ def encoder_of(
 
 def _number(value: int) -> bytes:
     """Return a zigzag varint."""
-    rest, data = (value << 1) ^ (value >> 63), bytearray()
+    rest = (value << 1) ^ (value >> 63)
+    data = bytearray()
     while rest > 127:
         data.append(rest & 127 | 128)
         rest >>= 7
@@ -209,7 +210,8 @@ def _is_number(value: Any) -> bool:
 
 def _avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
     """Return the bytes of a text in Latin-1, as in Avro's own JSON, or of a decimal."""
-    scale, is_fixed = decimal_scale(kind), kind.kind == "fixed"
+    scale = decimal_scale(kind)
+    is_fixed = kind.kind == "fixed"
     if scale is not None:
         precision = kind.properties["precision"]
         wanted = f"a number of at most {precision} digits, {scale} of them after the point"

@@ -100,7 +100,8 @@ class RegistryFaults:
         Raises:
             RegistryError: the request fails.
         """
-        failure, healed = self._failure, self._healed
+        failure = self._failure
+        healed = self._healed
         if failure is None or failure.left < 1:
             return
         failure.left -= 1
@@ -239,7 +240,9 @@ class _Api:
     ) -> None:
         self._faults = faults
         self._topic = topic
-        self._admission, self._token, self._users = admission, token, users
+        self._admission = admission
+        self._token = token
+        self._users = users
         self._writing = asyncio.Lock()
         self._commands = RegistryCommands(topic.state)
         self._worker = PausingThread()
@@ -286,7 +289,8 @@ class _Api:
 
     def _is_authorized(self, header: str) -> bool:
         scheme, _, given = _valid(header).partition(" ")
-        user, secret = None, given.strip()
+        user = None
+        secret = given.strip()
         if scheme.lower() == "basic":
             try:
                 user, _, secret = b64decode(secret).decode().partition(":")
@@ -322,8 +326,11 @@ class PausingThread:
 
     async def run(self, function: Callable[[], T]) -> T:
         """Return the result of a function. A cancellation ends the function at its next pause."""
-        loop, loop_thread = asyncio.get_running_loop(), threading.get_ident()
-        is_wanted, pauses, at_end = True, count(), ExitStack()
+        loop = asyncio.get_running_loop()
+        loop_thread = threading.get_ident()
+        is_wanted = True
+        pauses = count()
+        at_end = ExitStack()
 
         def pause() -> None:
             if not is_wanted:

@@ -114,9 +114,11 @@ def route_of(method: str, path: str, query: str) -> RegistryCall:
     Raises:
         RegistryError: no route has the path or the method, or a parameter is not supported.
     """
-    parts, context = [unquote(each) for each in path.split("/") if each], None
+    parts = [unquote(each) for each in path.split("/") if each]
+    context = None
     if len(parts) > 2 and parts[0] == "contexts":
-        context, parts = _context_of(parts[1]).prefix, parts[2:]
+        context = _context_of(parts[1]).prefix
+        parts = parts[2:]
     parameters = parse_qs(query, keep_blank_values=True)
     for pattern, handlers in _ROUTES.items():
         steps = pattern.split("/")[1:] if pattern != "/" else []
@@ -258,8 +260,10 @@ class _Handlers:
 
     def look_up(self) -> object:
         """Find the version that has a schema."""
-        subject, request = self._subject(), self._body(SchemaRequest)
-        normalize, deleted = self._flag("normalize"), self._flag("deleted")
+        subject = self._subject()
+        request = self._body(SchemaRequest)
+        normalize = self._flag("normalize")
+        deleted = self._flag("deleted")
         for each in self._in_any_context(subject):
             try:
                 found = self._commands.look_up(
@@ -275,7 +279,8 @@ class _Handlers:
 
     def latest_with_metadata(self) -> object:
         """Find the latest version that has some properties."""
-        subject, query = self._subject(), self._call.query
+        subject = self._subject()
+        query = self._call.query
         wanted = dict(zip(query.get("key", ()), query.get("value", ()), strict=False))
         for schema in reversed(self._state.versions(subject, deleted=self._flag("deleted"))):
             properties = (schema.metadata or {}).get("properties")
@@ -290,7 +295,8 @@ class _Handlers:
     def versions(self) -> object:
         """List the versions of a subject."""
         subject = self._subject()
-        only, negative = self._flag("deletedOnly"), self._flag("deletedAsNegative")
+        only = self._flag("deletedOnly")
+        negative = self._flag("deletedAsNegative")
         found = self._state.versions(subject, deleted=only or negative or self._flag("deleted"))
         if not found:
             raise subject_not_found(subject)
@@ -303,7 +309,8 @@ class _Handlers:
 
     def register(self) -> object:
         """Add a version."""
-        subject, request = self._subject(), self._body(SchemaRequest)
+        subject = self._subject()
+        request = self._body(SchemaRequest)
         if not is_valid_subject(subject):
             raise invalid_subject(subject)
         decision = self._commands.register(
@@ -321,7 +328,8 @@ class _Handlers:
         return self._schema_text(self._named_version()).encode()
 
     def _named_version(self, *, deleted: bool = False) -> StoredSchema:
-        subject, version = self._subject(), self._version()
+        subject = self._subject()
+        version = self._version()
         for each in self._in_any_context(subject):
             found = self._state.version(each, version, deleted=deleted or self._flag("deleted"))
             if found is not None:
@@ -330,7 +338,8 @@ class _Handlers:
 
     def delete_version(self) -> object:
         """Hide or remove a version."""
-        subject, version = self._subject(), self._version()
+        subject = self._subject()
+        version = self._version()
         return self._commands.delete_version(
             subject, version, permanent=self._flag("permanent")
         )
@@ -346,7 +355,8 @@ class _Handlers:
 
     def schemas(self) -> object:
         """List the versions of the subjects with a prefix."""
-        prefix, deleted = self._qualified(self._text("subjectPrefix")), self._flag("deleted")
+        prefix = self._qualified(self._text("subjectPrefix"))
+        deleted = self._flag("deleted")
         aliases: dict[str, list[str]] = {}
         for name in self._state.places_with("CONFIG") if self._flag("aliases") else ():
             if (target := self._state.aliased(name)) != name and has_prefix(name, prefix):
@@ -397,7 +407,8 @@ class _Handlers:
         for name in self._in_any_context(subject):
             others = self._state.with_id(SubjectName.parse(name).context, number)
             if any(each.subject == name for each in others):
-                subject, found = name, others
+                subject = name
+                found = others
                 break
         if not found:
             raise schema_not_found(number)
@@ -423,7 +434,8 @@ class _Handlers:
 
     def check(self) -> object:
         """Compare a schema with one version, or with the versions that a registration would."""
-        subject, request = self._subject(), self._body(SchemaRequest)
+        subject = self._subject()
+        request = self._body(SchemaRequest)
         earlier = self._state.versions(subject)
         if "version" in self._call.names:
             version = self._version()
@@ -458,7 +470,8 @@ class _Handlers:
 
     def config(self) -> object:
         """Return the config of a subject or a context."""
-        place, commands = self._place(), self._commands
+        place = self._place()
+        commands = self._commands
         found = commands.config_in_scope(place) if self._inherits() else commands.config(place)
         if found is None:
             raise RegistryError(
@@ -499,7 +512,8 @@ class _Handlers:
 
     def mode(self) -> object:
         """Return the mode of a subject or a context."""
-        place, commands = self._place(), self._commands
+        place = self._place()
+        commands = self._commands
         found = commands.mode_in_scope(place) if self._inherits() else commands.mode(place)
         if found is None:
             raise RegistryError(
@@ -532,10 +546,8 @@ class _Handlers:
 
     def contexts(self) -> object:
         """List the contexts."""
-        names, prefix = (
-            [DEFAULT_CONTEXT, *sorted(self._state.contexts)],
-            self._text("contextPrefix"),
-        )
+        names = [DEFAULT_CONTEXT, *sorted(self._state.contexts)]
+        prefix = self._text("contextPrefix")
         return self._page([each for each in names if each.startswith(prefix)])
 
     def delete_context(self) -> object:

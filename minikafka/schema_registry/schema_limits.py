@@ -103,7 +103,8 @@ def parse_json(text: str) -> Any:
         raise InvalidSchema(
             f"this is not JSON with at most {_JSON_LEVELS_MAX} levels of nesting"
         ) from None
-    level, depth = [value], 0
+    level = [value]
+    depth = 0
     while level:
         depth += 1
         check_depth(depth, _JSON_LEVELS_MAX)

@@ -132,10 +132,13 @@ class SchemaTopic:
         start = await self._cluster.client().list_offsets(SCHEMAS_TOPIC, 0, _EARLIEST)
         if start.offset <= (self._position if self._last is None else self._last.offset):
             self.state = RegistryState()
-        self._position, self._last = start.offset, None
+        self._position = start.offset
+        self._last = None
 
     def _forget(self) -> None:
-        self.state, self._position, self._last = RegistryState(), 0, None
+        self.state = RegistryState()
+        self._position = 0
+        self._last = None
 
     async def _check_history(self, client: Any) -> None:
         """Forget the state if the topic has another record in place of the last one.
@@ -168,7 +171,8 @@ class SchemaTopic:
                     continue  # another program wrote it; Confluent's registry skips it, too
                 if decoded is not None:
                     self.state.replay(decoded)
-            before, self._position = self._position, found.next_offset
+            before = self._position
+            self._position = found.next_offset
             if not before < found.next_offset < found.high_watermark:
                 return
             await asyncio.sleep(0)  # the brokers run in the same loop

@@ -59,7 +59,8 @@ def decimal_scale(kind: AvroType) -> int | None:
     """Return the scale of a decimal; None for other types. Avro ignores an invalid logical type."""
     if kind.properties.get("logicalType") != "decimal":
         return None
-    scale, precision = kind.properties.get("scale", 0), kind.properties.get("precision")
+    scale = kind.properties.get("scale", 0)
+    precision = kind.properties.get("precision")
     if isinstance(scale, int) and isinstance(precision, int):
         return scale if 0 <= scale <= precision <= _DIGITS_MAX else None
     return None
@@ -77,7 +78,8 @@ def _add_file(
         parsed = parse_protobuf_schema(text, references, is_new=False)
         raw = b64decode(parsed.text_in("serialized"))
     file = library("google.protobuf.descriptor_pb2").FileDescriptorProto.FromString(raw)
-    file.name, added[name] = name, file
+    file.name = name
+    added[name] = file
     for other in file.dependency:
         if other not in added:
             _add_file(pool, added, other, references.get(other), references)

@@ -444,7 +444,8 @@ def _protocols(profile: Profile, seed: int, mutation: Mutation | None, shape: Sh
     more = {"consumer": CONSUMER_TIMES, "share": SHARE_CONFIG, "streams": STREAMS_CONFIG}
     config = {**more[protocol], **shape.config}
     if protocol == "streams":
-        others, plan = [], replace(plan, members=draws.choice((2, 3, 4, 4)))
+        others = []
+        plan = replace(plan, members=draws.choice((2, 3, 4, 4)))
         config = {
             "group.streams.num.standby.replicas": draws.randrange(3),
             "group.streams.initial.rebalance.delay.ms": draws.choice((0, 3_000)),

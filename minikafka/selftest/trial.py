@@ -122,7 +122,8 @@ def _lost_holes(model: ClusterModel, broker: int, log: PartitionLog) -> list[Hol
 
 
 def _has_copy(chain: Chain, entry: Entry) -> bool:
-    log, offset = chain.log, entry.base_offset
+    log = chain.log
+    offset = entry.base_offset
     return (
         chain.at(offset) == entry
         and log.log_start_offset < entry.next_offset
@@ -422,7 +423,8 @@ class Trial:
 
     def _start_clients(self, end_s: float) -> ClientWorkload:
         """Start the producers and consumers."""
-        simulation, profile = self._simulation, self._profile
+        simulation = self._simulation
+        profile = self._profile
         workload = ClientWorkload(simulation, self._shape.topics, self._history, end_s)
         for number, acks in enumerate(self._shape.acks):
             workload.add_producer(
@@ -440,7 +442,9 @@ class Trial:
 
     async def strike(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
         """Cause faults until `end_s`, including some that aim at groups and transactions."""
-        simulation, profile, shape = self._simulation, self._profile, self._shape
+        simulation = self._simulation
+        profile = self._profile
+        shape = self._shape
         others = tuple(kind for kind in kinds if kind not in (*GROUP_KINDS, *TRANSACTION_KINDS))
         groups = _aimed(kinds, GROUP_KINDS, has_clients=bool(shape.groups))
         transactions = _aimed(
@@ -535,7 +539,8 @@ class Trial:
             await self._wait_expired(upkeep)
 
     def _check_history(self) -> None:
-        simulation, history = self._simulation, self._history
+        simulation = self._simulation
+        history = self._history
         for topic, count in self._shape.topics.items():
             for partition in range(count):
                 found = simulation.cluster.records(topic, partition)

@@ -157,7 +157,8 @@ class SimHosting:
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
         """Return True if neither end is paused, and neither direction is cut."""
         network = self._loop.network
-        one, other = network.host(host_name(a)), network.host(host_name(b))
+        one = network.host(host_name(a))
+        other = network.host(host_name(b))
         is_cut = network.is_cut(one, other) or network.is_cut(other, one)
         return not (is_cut or one.paused or other.paused)
 
@@ -219,7 +220,8 @@ class SimHosting:
 
         Every broker has a host of its own, so all of them have the same ports.
         """
-        host, loop = self.host(broker), self._loop
+        host = self.host(broker)
+        loop = self._loop
         incarnation = host.incarnation
         self.halts.pop(broker, None)
 

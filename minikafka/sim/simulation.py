@@ -550,7 +550,8 @@ class Simulation:
         """
         name = getattr(function, "__qualname__", repr(function))
         if isinstance(function, Fault):
-            function, args = function.apply, (self, *args)
+            function = function.apply
+            args = (self, *args)
         if not callable(function):
             raise TypeError(
                 f"function must be a function, not {function!r}: write s.at(4, s.calm), without ()"

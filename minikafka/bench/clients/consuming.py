@@ -39,7 +39,9 @@ class ConsumingMember:
         writer_config: dict[str, Any],
         control: ClientControl,
     ) -> None:
-        self._plan, self._config, self._control = plan, config, control
+        self._plan = plan
+        self._config = config
+        self._control = control
         self._commits = CommitPolicy.of(plan.commit)
         self._batch_size = setting_of(plan, "max.poll.records")
         self._batch_limit_s = setting_of(plan, "max.poll.interval.ms", 300_000) / 1000
@@ -52,7 +54,8 @@ class ConsumingMember:
 
     async def run(self) -> None:
         """Work until `control.end_s`."""
-        plan, control = self._plan, self._control
+        plan = self._plan
+        control = self._control
         if plan.start:
             control.report([ClientReady()])
             while control.now_s() < min(plan.start, control.end_s):  # noqa: ASYNC110 - a thread sets the zero
@@ -82,7 +85,8 @@ class ConsumingMember:
 
     async def _poll(self) -> None:
         """Process one batch. Unless the file sets its size, it is what one step can process."""
-        control, every = self._control, self._commits.every
+        control = self._control
+        every = self._commits.every
         records = await self._reader.poll(self._batch_size or min(self._step(), _POLL_MAX))
         overdue_s = control.now_s() + self._batch_limit_s
         is_idle = not records

@@ -37,7 +37,8 @@ class LibraryProcess(BenchProcess):
     def __init__(self, task: ClientTask, report: Callable[[list[ClientEvent]], None]) -> None:
         command = [sys.executable, "-m", run_client.__module__]
         super().__init__(command, {}, os.curdir, self._read, streams=(1,))
-        self._task, self._report = task, report
+        self._task = task
+        self._report = report
         self._zero_s = 0.0
 
     async def start(self) -> None:
@@ -67,7 +68,8 @@ class SimulatedClient:
     def __init__(
         self, host: Host, task: ClientTask, report: Callable[[list[ClientEvent]], None]
     ) -> None:
-        self._host, self._task = host, task
+        self._host = host
+        self._task = task
         self._control = ClientControl(report)
         self._work: asyncio.Task[None] | None = None
 
@@ -79,7 +81,8 @@ class SimulatedClient:
 
     def set_times(self, zero_s: float, end_s: float) -> None:
         """Set the times."""
-        self._control.zero_s, self._control.end_s = zero_s, end_s
+        self._control.zero_s = zero_s
+        self._control.end_s = end_s
 
     def ask_to_end(self) -> None:
         """Move the end to the present."""

@@ -46,9 +46,12 @@ class ScheduledProducer:
     def __init__(
         self, task: ClientTask, config: dict[str, Any], control: ClientControl
     ) -> None:
-        plan, index = task.producer, task.index
+        plan = task.producer
+        index = task.index
         assert plan is not None
-        self._task, self._plan, self._control = task, plan, control
+        self._task = task
+        self._plan = plan
+        self._control = control
         self._schedule = SendSchedule(plan)
         self._time = asyncio.get_running_loop().time
         self._settled: deque[tuple[int, int, int | None, object, float]] = deque()
@@ -68,14 +71,17 @@ class ScheduledProducer:
 
     async def run(self) -> None:
         """Work until `control.end_s`, and then until all records have an outcome."""
-        control, schedule, sender = self._control, self._schedule, self._sender
+        control = self._control
+        schedule = self._schedule
+        sender = self._sender
         await sender.start()
         control.report([ClientReady()])
         while control.zero_s is None:
             await sender.wait(0.01)
         if self._task.is_restart:
             self._sent = self._reported = self._done = schedule.due(control.now_s())
-        cpu_s, reported_s = control.cpu_s(), 0.0
+        cpu_s = control.cpu_s()
+        reported_s = 0.0
         while (now_s := self._time() - control.zero_s) < control.end_s + FLUSH_S:
             due = schedule.due(min(now_s, control.end_s))
             if now_s >= control.end_s and self._sent >= due:
@@ -106,8 +112,11 @@ class ScheduledProducer:
         elif not self._is_held:
             self._late += count
             self._late_max_s = max(self._late_max_s, late_s)
-        place, send, value = self._schedule.place, self._sender.send, self._value
-        is_template, keys = b"{n}" in value, self._plan.keys
+        place = self._schedule.place
+        send = self._sender.send
+        value = self._value
+        is_template = b"{n}" in value
+        keys = self._plan.keys
         # The client may block for the rest of the run.
         overdue = asyncio.get_running_loop().call_later(LATE_S, self._report)
         for index in range(self._sent, self._sent + count):
@@ -141,14 +150,16 @@ class ScheduledProducer:
     def _acked_runs(self) -> list[ClientEvent]:
         events: list[ClientEvent] = []
         runs: dict[int, AckedRun] = {}
-        count, zero_s = len(self._settled), self._control.zero_s or 0.0
+        count = len(self._settled)
+        zero_s = self._control.zero_s or 0.0
         self._done += count
         for _ in range(count):
             partition, number, known, error, time_s = self._settled.popleft()
             if error is not None:
                 self._control.report_error(error)
                 continue
-            run, at_s = runs.get(partition), time_s - zero_s
+            run = runs.get(partition)
+            at_s = time_s - zero_s
             offset = -1 if known is None or known < 0 else known
             if (
                 run is not None

@@ -22,7 +22,9 @@ class GroupReader:
     """A member of a group that reads one topic. It reports its assignments."""
 
     def __init__(self, config: dict[str, Any], topic: str, report: _Report) -> None:
-        self._config, self._topic, self._report = config, topic, report
+        self._config = config
+        self._topic = topic
+        self._report = report
         self._consumer: Any = None
         self._positions: dict[int, int] = {}
         self._partitions: set[int] = set()
@@ -50,7 +52,8 @@ class GroupReader:
     def transaction_offsets(self) -> tuple[object, ...]:
         """Return the arguments of `send_offsets_to_transaction` for the processed records."""
         # Offsets of revoked partitions stay in, so that the coordinator can refuse the transaction.
-        positions, self._positions = self._positions, {}
+        positions = self._positions
+        self._positions = {}
         return self._offsets(positions), self._group_metadata()
 
     async def close(self) -> None:
@@ -58,7 +61,8 @@ class GroupReader:
         self._consumer.close()
 
     def _taken(self) -> dict[int, int]:
-        positions, self._positions = self._positions, {}
+        positions = self._positions
+        self._positions = {}
         return {number: at for number, at in positions.items() if number in self._partitions}
 
     def _assigned(self, _: object, partitions: Iterable[Any]) -> None:

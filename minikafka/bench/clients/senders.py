@@ -23,7 +23,10 @@ class RecordSender:
     def __init__(
         self, plan: ClientPlan, config: dict[str, Any], topic: str, settle: Settle
     ) -> None:
-        self._plan, self._config, self._topic, self._settle = plan, config, topic, settle
+        self._plan = plan
+        self._config = config
+        self._topic = topic
+        self._settle = settle
         self._producer: Any = None
 
     async def start(self) -> None:
@@ -223,7 +226,8 @@ class BatchWriter(RecordSender):
 
     async def close(self) -> None:
         """End the client."""
-        sender, self._producer = self._producer, None
+        sender = self._producer
+        self._producer = None
         if sender is not None:
             with suppress(Exception):  # it may have failed to start
                 await sender.close()

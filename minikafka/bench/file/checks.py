@@ -153,7 +153,8 @@ def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -
 
 def _check_results(experiment: Experiment, plan: ConsumerPlan, path: KeyPath) -> None:
     """A result has the partition and the id of its record, so the topic must have no others."""
-    topics, name = experiment.topics, plan.writes_to
+    topics = experiment.topics
+    name = plan.writes_to
     if name is None:
         return
     if name not in topics:

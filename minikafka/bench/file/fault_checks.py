@@ -118,14 +118,16 @@ class _Checks:
         types: dict[str, Any] = {"group": str} if step.do == "join" else {}
         required = list(types)
         if step.do in CLIENT_FAULTS and "client" in map(plain, step.arguments):
-            types, required = {"client": str}, ["client"]
+            types = {"client": str}
+            required = ["client"]
         elif step.do in FAULT_KINDS:
             fields = structs.fields(FAULT_KINDS[step.do])
             types = {each.name: each.type for each in fields}
             required = [each.name for each in fields if each.required]
         found: dict[str, Any] = {}
         for key, value in step.arguments.items():
-            name, at = plain(key), (*path, key)
+            name = plain(key)
+            at = (*path, key)
             if name not in types:
                 hint = nearest(key, [*types, *_OWN_KEYS])
                 raise BadValue(at, f"{step.do} has no argument {key!r}{hint}")
@@ -190,7 +192,8 @@ class _Checks:
         value = self._aliases.get(given, given) if isinstance(given, str) else given
         if value is not given:
             path = ("aliases", given)
-        text, cluster = str(value).strip(), self._experiment.cluster
+        text = str(value).strip()
+        cluster = self._experiment.cluster
         if text.isdecimal() and text.isascii():
             first = first_id(cluster.config)
             added = sum(

@@ -215,7 +215,8 @@ def _struct(
     fields = {each.name: each for each in structs.fields(kind) if each.name not in hidden}
     values = {}
     for key, value in table_at(data, path).items():
-        found, at = fields.get(plain(key)), (*path, key)
+        found = fields.get(plain(key))
+        at = (*path, key)
         if found is None:
             raise BadValue(
                 at, f"there is no key {key!r} here{nearest(key, [*fields, *others])}"

@@ -54,7 +54,8 @@ def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[
     Raises:
         ValueError: no row or column matches one of them.
     """
-    cells, columns = all_cells(), [_OF_LEADER.get(name, name) for name in columns]
+    cells = all_cells()
+    columns = [_OF_LEADER.get(name, name) for name in columns]
     faults = list(dict.fromkeys(cell.column.name for cell in cells))
     for name in columns:
         if name not in faults:

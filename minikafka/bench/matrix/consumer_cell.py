@@ -26,7 +26,8 @@ from minikafka.sim.clients.own_producer import OwnProducer
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.simulation import Simulation
 
-ORDERS, INVOICES = "orders", "invoices"
+ORDERS = "orders"
+INVOICES = "invoices"
 APPLICATION = "billing"
 GROUP = f"{APPLICATION}-offsets"
 CONFIG = {

@@ -97,7 +97,8 @@ class ProducerRun(CellRun):
         self.simulation.network.partition(one.host, others)
 
     async def _new_producer(self) -> RetryingProducer:
-        simulation, producer_id = self.simulation, -1
+        simulation = self.simulation
+        producer_id = -1
         if self.settings[IDEMPOTENCE] == "true":
             producer_id = (await simulation.cluster.client().init_producer_id()).producer_id
         return RetryingProducer(
@@ -273,7 +274,8 @@ _REASONS: dict[str, dict[str, str]] = {
 
 def producer_loss(row: Row, fault: str) -> str:
     """Return why records are lost; empty if they are not."""
-    acks, min_isr = row.settings[ACKS], int(row.settings[MIN_ISR])
+    acks = row.settings[ACKS]
+    min_isr = int(row.settings[MIN_ISR])
     if fault not in ("last-replica-lost", "last-replica-power-loss"):
         return _REASONS.get(fault, {}).get(acks, "")
     if min_isr > 1 and acks != "all":

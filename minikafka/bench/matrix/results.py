@@ -124,7 +124,8 @@ def letters_with_seeds(result: CellResult) -> str:
 
 def sentence(result: CellResult) -> str:
     """Return the result of a cell in one sentence."""
-    title, column = result.cell.row.title, result.cell.column.title
+    title = result.cell.row.title
+    column = result.cell.column.title
     begin = f"{title}. {column}:"
     if not result.letters:
         return f"{begin} nothing is lost, duplicated or reordered in {_runs(result.runs)}."

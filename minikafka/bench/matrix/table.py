@@ -97,7 +97,8 @@ class CellOutcome:
             stored: the numbers in the log, in the order of their offsets.
             letters: the outcomes that matter.
         """
-        log, reordered = StoredRecords(), list[int]()
+        log = StoredRecords()
+        reordered = list[int]()
         for offset, number in enumerate(stored):
             log.add([(offset, 0, number)])
             if log.reordered[0] > len(reordered):

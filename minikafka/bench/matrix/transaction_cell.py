@@ -45,7 +45,8 @@ class _Bank(CellRun):
 
     async def run(self, fault: Column) -> None:
         """Compare the records that a consumer gets with the decisions of the application."""
-        simulation, outcome = self.simulation, self.outcome
+        simulation = self.simulation
+        outcome = self.outcome
         await simulation.cluster.create_topic(TOPIC, partitions=2)
         await fault.cause(self)
         simulation.calm()

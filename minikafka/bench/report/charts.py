@@ -11,15 +11,20 @@ from minikafka.bench.results import ExperimentResults
 from minikafka.harness.axes import linear_axis, number_text
 from minikafka.harness.page import DRAWING_STYLE, Markup, element, in_light_colours
 
-_WIDTH, _MARGIN, _HEAD = 960, 24, 60
+_WIDTH = 960
+_MARGIN = 24
+_HEAD = 60
 _INNER = _WIDTH - 2 * _MARGIN
-_ROW, _NAMES_MAX, _VALUES = 34, 480, 110
+_ROW = 34
+_NAMES_MAX = 480
+_VALUES = 110
 
 
 def timeline_chart(results: ExperimentResults) -> str:
     """Draw the throughput, the faults and the pauses of each row, on the same scales."""
     timeline = Timeline(results.rows, _INNER, is_brief=True)
-    parts, top = [], 0
+    parts = []
+    top = 0
     for name, row in zip(row_names(results.rows), results.rows, strict=True):
         shapes, height = timeline.draw(row)
         parts.append(element("text", "head", shortened(name, _INNER - 160), x=0, y=top + 12))
@@ -40,12 +45,14 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
         figure: a key of `row.figures`, whose text labels the bar.
         path: of the same figure, for example `latency_ms.p50`. Its value is the bar's length.
     """
-    rows, names = results.rows, row_names(results.rows)
+    rows = results.rows
+    names = row_names(results.rows)
     texts = [row.figures[figure] for row in rows]
     numbers = [float(figure_of(row, path) or 0) for row in rows]
     is_whole = all(number.is_integer() for number in numbers)
     left = min(max([0.0, *map(text_width, names)]), _NAMES_MAX) + 12
-    length, bottom = _INNER - left - _VALUES, len(rows) * _ROW
+    length = _INNER - left - _VALUES
+    bottom = len(rows) * _ROW
     axis = linear_axis(max([0.0, *numbers]), int(length // 70), 1 if is_whole else 0.001)
     parts = []
     for tick in axis.ticks:
@@ -57,7 +64,8 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
             ),
         ]
     for index, row in enumerate(rows):
-        top, width = index * _ROW + 5, max(axis.share(numbers[index]) * length, 1.0)
+        top = index * _ROW + 5
+        width = max(axis.share(numbers[index]) * length, 1.0)
         bar = (
             element("title", "", f"{names[index]}. {row.sentence}"),
             element("text", "", shortened(names[index], _NAMES_MAX), x=0, y=top + 16),

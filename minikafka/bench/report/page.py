@@ -11,7 +11,8 @@ from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import seconds_text
 from minikafka.harness.page import Markup, document, drawings, element, folded, joined, table
 
-_WIDTH_ALONE, _WIDTH_BESIDE = 1100, 620
+_WIDTH_ALONE = 1100
+_WIDTH_BESIDE = 620
 _ROLES_MAX = 100
 _LAYOUT = """
 .results tbody { border-bottom: 1px solid var(--line) }

@@ -36,11 +36,16 @@ svg .probe rect { fill: var(--text); opacity: 0 } svg .probe:hover rect { opacit
 svg .probe text { display: none; pointer-events: none } svg .probe:hover text { display: block }
 """
 
-_GROUP_COLOURS, _BROKER_COLOURS = 3, 5
+_GROUP_COLOURS = 3
+_BROKER_COLOURS = 5
 _LEADER_LANES_MAX = 12
 _PROBES = 40
-_LEFT, _RIGHT = 84, 24
-_LINE, _LANE, _HEAD, _FOOT = 16, 20, 26, 22
+_LEFT = 84
+_RIGHT = 24
+_LINE = 16
+_LANE = 20
+_HEAD = 26
+_FOOT = 22
 _FAULT_LINES_MAX = 4
 _FAULT_WIDTH_MAX = 420
 # A client sends its backlog in one burst, which at full height would flatten the rest.
@@ -249,7 +254,8 @@ class Timeline:
                 continue
             text = shortened(name, self.width / 2)
             if x + 16 + text_width(text) > self.width:
-                x, top = _LEFT, top + _LINE
+                x = _LEFT
+                top = top + _LINE
             shapes += [
                 element("rect", f"key {kind}", x=x, y=top + 10, width=12, height=3),
                 element("text", "", text, x=x + 16, y=top + 16),
@@ -266,7 +272,8 @@ class Timeline:
             text = f"{number_text(at_s)} s"
             yield _text("tick time", text, "middle", self._x(at_s), bottom + 17)
         for fault in row.faults:
-            x, text = self._x(fault.at_s), f"{seconds_text(fault.at_s)}: {fault.text}"
+            x = self._x(fault.at_s)
+            text = f"{seconds_text(fault.at_s)}: {fault.text}"
             if fault.ended_s is not None:
                 width = max(self._x(fault.ended_s) - x, 0)
                 hint = element("title", "", f"{text}; repair at {seconds_text(fault.ended_s)}")
@@ -399,12 +406,15 @@ class Timeline:
         """
         bars = sorted(bars, key=lambda each: each.from_s - each.to_s)
         taken: list[tuple[float, float]] = []
-        minor, major = [], []
+        minor = []
+        major = []
         for bar in bars:
-            x, room = self._x(bar.from_s), text_width(bar.label) + 8
+            x = self._x(bar.from_s)
+            room = text_width(bar.label) + 8
             width = max(self._x(bar.to_s) - x, 2)
             if room <= width:
-                left, label = x + (width - room) / 2, "length inside"
+                left = x + (width - room) / 2
+                label = "length inside"
             else:
                 left = x + width if x + width + room <= self.width else x - room
                 label = "length"

@@ -52,7 +52,8 @@ async def chosen_endpoints(
 def _brokers(
     watch: ClusterWatch, role: BrokerRole, draws: Random, taken: Collection[object]
 ) -> list[int]:
-    everyone, controller = sorted(watch.brokers), watch.controller
+    everyone = sorted(watch.brokers)
+    controller = watch.controller
     sound = sorted(watch.sound())
     if role.role == "controller":
         return [each for each in sound if each == controller]

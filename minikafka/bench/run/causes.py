@@ -111,8 +111,11 @@ class Observations:
         *,
         has_elr: bool,
     ) -> None:
-        self._experiment, self._ledger, self._faults = experiment, ledger, faults
-        self._configs, self._has_elr = configs, has_elr
+        self._experiment = experiment
+        self._ledger = ledger
+        self._faults = faults
+        self._configs = configs
+        self._has_elr = has_elr
         self._places = {str(place): place for place in ledger.ends}
         self._roles: dict[TopicPartition, list[RoleChange]] = {
             place: [] for place in ledger.ends
@@ -159,7 +162,8 @@ class Observations:
     def _find_elections(self, place: TopicPartition) -> Iterator[LeaderChange]:
         roles = self._roles[place]
         drops = sorted((f.at_s, b) for f in self._faults if f.drops_data for b in f.brokers)
-        leader, dropped = roles[0].leader, dict[int, float]()
+        leader = roles[0].leader
+        dropped = dict[int, float]()
         # The high watermark stands still below the minimum, so a replica that leaves the ISR then
         # keeps all committed records.
         complete = set(roles[0].isr)
@@ -269,8 +273,10 @@ class Observations:
         self, group: str, key: StreamKey, skipped: NumberRanges
     ) -> Iterator[OutcomeCause]:
         """Yield why a group has passed some records of a stream without processing them."""
-        place, account = key[1], self._ledger.groups[group]
-        log, jumps = self._ledger.stored[place], account.jumps[place]
+        place = key[1]
+        account = self._ledger.groups[group]
+        log = self._ledger.stored[place]
+        jumps = account.jumps[place]
         plans = [plan for plan in self._experiment.consumers if plan.group == group]
         is_automatic = any(
             not (CommitPolicy.of(p.commit).every or is_transactional(p)) for p in plans

@@ -75,7 +75,8 @@ class ClusterWatch:
         self.on_change: list[Callable[[], None]] = []
         self._time = asyncio.get_running_loop().time
         self.zero_s = self._eager_until_s = self._time()
-        self._bootstrap, self._security = parse_bootstrap_servers(servers), security
+        self._bootstrap = parse_bootstrap_servers(servers)
+        self._security = security
         self._controller_epoch = -1
         self._tasks: list[asyncio.Task[None]] = []
 
@@ -123,7 +124,8 @@ class ClusterWatch:
         await self._replace([])
 
     async def _replace(self, new: list[asyncio.Task[None]]) -> None:
-        tasks, self._tasks = self._tasks, new
+        tasks = self._tasks
+        self._tasks = new
         for task in tasks:
             task.cancel()
         for ended in await asyncio.gather(*tasks, return_exceptions=True):
@@ -152,7 +154,9 @@ class ClusterWatch:
         Raises:
             ExperimentFailed: after `timeout_s`, or for an error that a retry does not repair.
         """
-        deadline_s, failures, reason = self._time() + timeout_s, 0, ""
+        deadline_s = self._time() + timeout_s
+        failures = 0
+        reason = ""
         while self._time() < deadline_s:
             try:
                 async with self.client(10 * _REQUEST_S) as client:
@@ -164,7 +168,8 @@ class ClusterWatch:
             except (KafkaError, OSError) as error:
                 if isinstance(error, KafkaError) and not error.retriable:
                     raise ExperimentFailed(f"{what} failed: {error}") from error
-                failures, reason = failures + 1, f": {error}"
+                failures = failures + 1
+                reason = f": {error}"
             await asyncio.sleep(2 * _OFTEN_S)
         raise ExperimentFailed(f"{what} took more than {timeout_s:g} s{reason}")
 

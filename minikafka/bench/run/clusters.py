@@ -129,7 +129,8 @@ class _Processes:
     """One process of `minikafka broker` for each broker, with files. All are voters."""
 
     def __init__(self, plan: ClusterPlan, folder: str) -> None:
-        self._plan, self._folder = plan, folder
+        self._plan = plan
+        self._folder = folder
         ports = free_ports(2 * plan.brokers)
         ids = range(1, plan.brokers + 1)
         self._addresses = {each: f"{_HOST}:{ports.pop()}" for each in ids}

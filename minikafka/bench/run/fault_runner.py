@@ -101,8 +101,12 @@ class FaultRunner:
         load: Load,
         undo: UndoLog,
     ) -> None:
-        self._experiment, self._cluster, self._undo = experiment, cluster, undo
-        self._watch, self._ledger, self._load = watch, ledger, load
+        self._experiment = experiment
+        self._cluster = cluster
+        self._undo = undo
+        self._watch = watch
+        self._ledger = ledger
+        self._load = load
         self._draws = Seeds(experiment.seed).generator("faults")
         self.spans: list[FaultSpan] = []
         self.notes: list[str] = []
@@ -144,14 +148,17 @@ class FaultRunner:
 
     def in_transit_s(self) -> float:
         """Return for how long a request may still be on a link of a producer, after all repairs."""
-        now_s, names = self._watch.now_s(), {plan.name for plan in self._experiment.producers}
-        until_s, first_s = now_s, now_s
+        now_s = self._watch.now_s()
+        names = {plan.name for plan in self._experiment.producers}
+        until_s = now_s
+        first_s = now_s
         for strike in self._strikes:
             link = strike.fault
             if isinstance(link, NetworkPartition | SetLink) and names.intersection(
                 link.endpoints
             ):
-                end_s, first_s = strike.span.ended_s or now_s, min(first_s, strike.span.at_s)
+                end_s = strike.span.ended_s or now_s
+                first_s = min(first_s, strike.span.at_s)
                 # TCP doubles its pauses, so it can stay silent for as long as the link was bad.
                 held_s = min(end_s - first_s, _RETRANSMISSION_MAX_S)
                 if isinstance(link, SetLink) and (link.bandwidth, link.loss) == (None, None):
@@ -173,7 +180,8 @@ class FaultRunner:
         reasons = {}
         for number, step in enumerate(self._experiment.faults, 1):
             wanted = self._experiment.rounds * (step.repeat or 1) * len(self._turns(step))
-            begun, name = self._begun[id(step)], f"{step.name or step.do} (fault {number})"
+            begun = self._begun[id(step)]
+            name = f"{step.name or step.do} (fault {number})"
             rules = [each.rule for each in self._strikes if each.step is step]
             if begun < wanted and step.do != "wait":
                 part = f"after {begun} of its {wanted} times" if begun else "before it was due"
@@ -229,7 +237,8 @@ class FaultRunner:
 
     async def _end(self, step: FaultStep, strikes: list[_Strike]) -> None:
         """Wait for the end of a step, and repair its faults if the step has an end."""
-        watch, first = self._watch, strikes[0]
+        watch = self._watch
+        first = strikes[0]
         if isinstance(move := first.fault, Reassign) and move.replicas is not None:
             place = TopicPartition(move.topic, move.partition)
             if await self._wait(
@@ -266,7 +275,8 @@ class FaultRunner:
         names = [name for name in BROKER_ARGUMENTS if name in arguments]
         taken: list[int | str] = []
         for name in sorted(names, key=lambda name: "others" in arguments[name]):
-            words, single = arguments[name], name not in (*SIDES, "replicas")
+            words = arguments[name]
+            single = name not in (*SIDES, "replicas")
             chosen = await chosen_endpoints(
                 self._watch, words, self._draws, taken, single=single
             )
@@ -288,7 +298,9 @@ class FaultRunner:
         self._settle(strike)
 
     async def _strike_cluster(self, strike: _Strike) -> None:
-        fault, watch, span = strike.fault, self._watch, strike.span
+        fault = strike.fault
+        watch = self._watch
+        span = strike.span
         assert fault is not None
         self._show(strike, str(fault))
         strike.struck = _struck_by(fault)
@@ -396,7 +408,8 @@ class FaultRunner:
 
     async def _until(self, until: Until, own: list[_Strike], seconds: float | None) -> None:
         strike = own[0]
-        partitions, before = self._watch.partitions, strike.isr_sizes
+        partitions = self._watch.partitions
+        before = strike.isr_sizes
         before = before or {place: len(each.replicas) for place, each in partitions.items()}
         strikes = own if strike.struck else self._active
         conditions: dict[Until, Callable[[], bool]] = {
@@ -428,9 +441,11 @@ class FaultRunner:
         return "before" if is_over else "after"
 
     def _time_roles(self) -> None:
-        watch, now_s = self._watch, round(self._watch.now_s(), 3)
+        watch = self._watch
+        now_s = round(self._watch.now_s(), 3)
         for strike in list(self._failing_over):
-            span, gone = strike.span, {-1, None, *strike.struck, *watch.struck}
+            span = strike.span
+            gone = {-1, None, *strike.struck, *watch.struck}
             if span.led_s is None and all(
                 watch.partitions[p].leader not in gone for p in strike.led
             ):

@@ -44,7 +44,8 @@ class StallList:
     def __init__(self, group: str | None, warm_up_s: float) -> None:
         self.longest_s = 0.0
         self.by_place: dict[TopicPartition, float] = {}
-        self._group, self._warm_up_s = group, warm_up_s
+        self._group = group
+        self._warm_up_s = warm_up_s
         self._heap: list[tuple[float, float, TopicPartition]] = []
 
     def add(self, place: TopicPartition, from_s: float, to_s: float) -> None:
@@ -141,7 +142,10 @@ class StoredRecords:
                 count += 1
                 continue
             self._add_run(producer, first, count, offset)
-            producer, first, count, offset = of, number, 1, at
+            producer = of
+            first = number
+            count = 1
+            offset = at
         self._add_run(producer, first, count, offset)
 
     def offsets(self, producer: int, numbers: NumberRanges) -> Iterator[range]:
@@ -327,7 +331,8 @@ class Ledger:
     def acked(self, producer: int, run: AckedRun) -> None:
         """Count acknowledgements."""
         place = TopicPartition(self._experiment.producers[producer].topic, run.partition)
-        stream, numbers = self.streams[producer, place], range(run.first, run.first + run.count)
+        stream = self.streams[producer, place]
+        numbers = range(run.first, run.first + run.count)
         due_s = max(stream.acked_s, stream.planned_s(min(stream.acked.end, run.first)))
         self._write_stall(stream, place, due_s, run.at_s)
         stream.acked.add(run.first, run.count)
@@ -349,11 +354,14 @@ class Ledger:
 
     def processed(self, plan: ConsumerPlan, member: str, run: ProcessedRun) -> None:
         """Count processed records."""
-        account, place = self.groups[plan.group], TopicPartition(plan.topic, run.partition)
+        account = self.groups[plan.group]
+        place = TopicPartition(plan.topic, run.partition)
         key = (run.producer, place)
-        numbers, stream = account.numbers[key], self.streams.get(key)
+        numbers = account.numbers[key]
+        stream = self.streams.get(key)
         due_s = max(account.processed_s.get(place, run.at_s), plan.start)
-        jumps, why = account.jumps[place], account.owners.processed(member, place, run)
+        jumps = account.jumps[place]
+        why = account.owners.processed(member, place, run)
         again = None
         for again in numbers.within(run.first, run.first + run.count):
             account.again[key].add(again.start, len(again))
@@ -437,7 +445,8 @@ class Ledger:
     def _advance(
         self, group: str, place: TopicPartition, to: int, count: int, wait: tuple[float, float]
     ) -> None:
-        account, at_s = self.groups[group], wait[1]
+        account = self.groups[group]
+        at_s = wait[1]
         account.stalls.add(place, *wait)
         account.positions[place], account.processed_s[place] = to, at_s
         account.behind_s.pop(place, None)

@@ -94,8 +94,11 @@ class Load:
         place: Simulation | Path,
     ) -> None:
         """Create the clients; `place` is the simulation, or a folder for the files of commands."""
-        self._experiment, self._cluster, self._place = experiment, cluster, place
-        self._watch, self._ledger = watch, ledger
+        self._experiment = experiment
+        self._cluster = cluster
+        self._place = place
+        self._watch = watch
+        self._ledger = ledger
         self.notes: dict[str, str] = {}
         self.end_s = experiment.seconds or math.inf
         self._has_begun = False
@@ -257,7 +260,8 @@ class Load:
     async def _kill(self, client: LoadClient) -> None:
         if client.is_running and isinstance(client.plan, ConsumerPlan):
             self._ledger.groups[client.plan.group].kills += 1
-        handle, client.handle = client.handle, None
+        handle = client.handle
+        client.handle = None
         if handle is not None:
             await handle.kill()
 
@@ -269,7 +273,8 @@ class Load:
             )
 
     def _handle(self, client: LoadClient) -> ClientHandle:
-        plan, cluster = client.plan, self._cluster
+        plan = client.plan
+        cluster = self._cluster
         task = ClientTask(client.name, client.index, cluster.servers, cluster.login)
         task.producer = plan if isinstance(plan, ProducerPlan) else None
         task.consumer = plan if isinstance(plan, ConsumerPlan) else None
@@ -312,7 +317,8 @@ class Load:
             client.is_ready |= isinstance(event, ClientReady)
 
     def _of_member(self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent) -> None:
-        account, now_s = self._ledger.groups[plan.group], self._watch.now_s()
+        account = self._ledger.groups[plan.group]
+        now_s = self._watch.now_s()
         in_load = self._has_begun and now_s < min(self.end_s, plan.stop or math.inf)
         if isinstance(event, ProcessedRun):
             self._ledger.processed(plan, client.name, event)

@@ -32,20 +32,27 @@ _UNSETTLED_S = 5.0
 _POLL_S = 0.1
 _FETCH_BYTES = 128 << 10
 """Small, because the brokers of this process wait while the records are counted."""
-_EARLIEST, _LATEST = -2, -1
-_LOG_END, _WATERMARK, _LAST_STABLE = None, 0, 1
+_EARLIEST = -2
+_LATEST = -1
+_LOG_END = None
+_WATERMARK = 0
+_LAST_STABLE = 1
 
 
 class LogReader:
     """The requests of one run for offsets and records."""
 
     def __init__(self, experiment: Experiment, watch: ClusterWatch, ledger: Ledger) -> None:
-        self._experiment, self._watch, self._ledger = experiment, watch, ledger
+        self._experiment = experiment
+        self._watch = watch
+        self._ledger = ledger
         self._doubt: str | None = None
 
     async def follow_commands(self) -> None:
         """Count the writes and commits of the user's commands, without end."""
-        experiment, ledger, watch = self._experiment, self._ledger, self._watch
+        experiment = self._experiment
+        ledger = self._ledger
+        watch = self._watch
         own = {each.topic for each in experiment.producers if not each.command}
         groups = dict.fromkeys(each.group for each in experiment.consumers if each.command)
         results = {each.writes_to for each in experiment.consumers if each.writes_to}
@@ -76,7 +83,8 @@ class LogReader:
         The ledger learns of other records from their acknowledgements. If those are late, the
         lag of a group would leave out records that it could already read.
         """
-        experiment, watch = self._experiment, self._watch
+        experiment = self._experiment
+        watch = self._watch
         sides = [step.arguments.get(side, ()) for step in experiment.faults for side in SIDES]
         topics = {
             p.topic for p in experiment.producers if any(p.name in ends for ends in sides)
@@ -137,7 +145,8 @@ class LogReader:
             is_rewritten: True if a partition may have lost committed records. What the run has read
                 from it earlier is then no evidence.
         """
-        ledger, timeout_s = self._ledger, TIMEOUT_S if self._doubt is None else _UNSETTLED_S
+        ledger = self._ledger
+        timeout_s = TIMEOUT_S if self._doubt is None else _UNSETTLED_S
 
         async def read(place: TopicPartition, client: RemoteCluster, _: int) -> bool:
             start = await self._offset(client, place, _EARLIEST)

@@ -42,9 +42,11 @@ class NumberRanges:
         """Add `count` numbers from `first` on; return how many of them were in the set."""
         end = first + count
         known = sum(map(len, self.within(first, end)))
-        low, high = bisect_left(self._ends, first), bisect_right(self._starts, end)
+        low = bisect_left(self._ends, first)
+        high = bisect_right(self._starts, end)
         if low < high:
-            first, end = min(first, self._starts[low]), max(end, self._ends[high - 1])
+            first = min(first, self._starts[low])
+            end = max(end, self._ends[high - 1])
         self._starts[low:high], self._ends[low:high] = [first], [end]
         self._count += count - known
         return known

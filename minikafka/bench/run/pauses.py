@@ -117,7 +117,8 @@ class PauseCauses:
         self, group: str, partition: TopicPartition
     ) -> Iterator[tuple[float, float, str]]:
         """Yield the times in which a producer was down with records of an unfinished transaction."""
-        ledger, experiment = self._ledger, self._experiment
+        ledger = self._ledger
+        experiment = self._experiment
         if not any(reads_committed(p) for p in experiment.consumers if p.group == group):
             return
         for index, producer in enumerate(experiment.producers):

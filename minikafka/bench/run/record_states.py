@@ -43,7 +43,8 @@ class RecordStates:
     """
 
     def __init__(self, experiment: Experiment, ledger: Ledger, end_s: float) -> None:
-        self._experiment, self._ledger = experiment, ledger
+        self._experiment = experiment
+        self._ledger = ledger
         schedules = [SendSchedule(plan) for plan in experiment.producers]
         self.writes = {
             key: self._of_write(key, schedules[key[0]], end_s) for key in ledger.streams
@@ -55,7 +56,8 @@ class RecordStates:
 
     def _of_write(self, key: StreamKey, schedule: SendSchedule, end_s: float) -> States:
         (producer, place), stream = key, self._ledger.streams[key]
-        log, acked = self._ledger.stored[place], stream.acked
+        log = self._ledger.stored[place]
+        acked = stream.acked
         stored = log.numbers[producer]
         sent = acked | stored
         for part in self._ledger.sent[producer]:
@@ -80,13 +82,16 @@ class RecordStates:
         }
 
     def _of_reads(self, plan: ConsumerPlan) -> Iterator[tuple[StreamKey, States]]:
-        account, topic = self._ledger.groups[plan.group], self._experiment.topics[plan.topic]
+        account = self._ledger.groups[plan.group]
+        topic = self._experiment.topics[plan.topic]
         for partition in range(topic.partitions):
             place = TopicPartition(plan.topic, partition)
-            log, ahead = self._ledger.stored[place], account.ahead.get(place)
+            log = self._ledger.stored[place]
+            ahead = account.ahead.get(place)
             for producer in range(OTHERS, len(self._experiment.producers)):
                 key = (producer, place)
-                processed, stored = account.numbers[key], log.numbers[producer]
+                processed = account.numbers[key]
+                stored = log.numbers[producer]
                 if key in self.writes:
                     everything = NumberRanges(
                         p for each in self.writes[key].values() for p in each
@@ -101,7 +106,8 @@ class RecordStates:
                     everything = unknown = NumberRanges()
                 rest = stored - processed
                 if ahead is None:
-                    unknown, rest = unknown | rest, NumberRanges()
+                    unknown = unknown | rest
+                    rest = NumberRanges()
                 pending = rest & (ahead or {}).get(producer, NumberRanges())
                 states = {
                     "processed": processed,
@@ -137,6 +143,7 @@ class RecordStates:
                 done -= (ahead or {}).get(producer, NumberRanges())
                 count = len(done - log.numbers[producer])
                 is_sure = ahead is not None and not (log.doubt or log.unread)
-                missing, unknown = missing + count * is_sure, unknown + count * (not is_sure)
+                missing = missing + count * is_sure
+                unknown = unknown + count * (not is_sure)
                 duplicated += log.duplicated[producer]
         return missing, duplicated, unknown

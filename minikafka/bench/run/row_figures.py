@@ -127,7 +127,8 @@ def _group(
     plans = [each for each in experiment.consumers if each.group == name]
     if all(each.command for each in plans):
         return figures
-    after_ends, totals = account.repeats[1:] or [0], _totals(states.reads[name].values())
+    after_ends = account.repeats[1:] or [0]
+    totals = _totals(states.reads[name].values())
     figures.states = dict(totals)
     figures.repeated = sum(account.repeats)
     figures.repeated_median = statistics.median_low(after_ends)
@@ -135,7 +136,8 @@ def _group(
     figures.skipped, figures.pending = totals["skipped"], totals["pending"]
     figures.unknown, figures.dirty = totals["unknown"], states.dirty(name)
     if any(each.command for each in plans):  # a command reports no records
-        figures.unknown, figures.skipped = totals["unknown"] + totals["skipped"], 0
+        figures.unknown = totals["unknown"] + totals["skipped"]
+        figures.skipped = 0
         figures.states |= {"skipped": 0, "unknown": figures.unknown}
     if writers := {each.writes_to: each for each in plans if each.writes_to}:
         counts = map(sum, zip(*map(states.results, writers.values()), strict=True))
@@ -153,7 +155,8 @@ def _group(
 def _caught_up_s(experiment: Experiment, row: ExperimentRow, group: str) -> float | None:
     """Return None if the group was still behind at the end of the load, when catching up is easy."""
     plans = [each for each in experiment.consumers if each.group == group]
-    topics, step_s = {each.topic for each in plans}, row.series.step_s
+    topics = {each.topic for each in plans}
+    step_s = row.series.step_s
     usual = sum(each.rate for each in experiment.producers if each.topic in topics)
     stalls = (each for each in row.stalls if each.group == group)
     if row.groups[group].lag > usual or any(

@@ -123,7 +123,9 @@ class _Run:
             from minikafka.cluster.client.client_security import ClientSecurity
 
             security = ClientSecurity(cluster.login)
-        self._experiment, self._cluster, self._progress = experiment, cluster, progress
+        self._experiment = experiment
+        self._cluster = cluster
+        self._progress = progress
         self._is_virtual = not isinstance(place, Path)
         self._watch = watch = ClusterWatch(cluster.servers, security)
         self._ledger = ledger = Ledger(experiment)
@@ -161,8 +163,12 @@ class _Run:
         await self._watch.close()
 
     async def _counted(self) -> ExperimentRow:
-        experiment, ledger, plan = self._experiment, self._ledger, self._experiment.cluster
-        roles, spans, end_s = list(self._watch.changes), self._faults.spans, self._load.end_s
+        experiment = self._experiment
+        ledger = self._ledger
+        plan = self._experiment.cluster
+        roles = list(self._watch.changes)
+        spans = self._faults.spans
+        end_s = self._load.end_s
         is_old = str(plan.version).startswith(("2.", "3.", "4.0")) or plan.version == 4
         has_elr = not (self._cluster.is_kept or is_old)
         seen = Observations(
@@ -172,7 +178,8 @@ class _Run:
         ledger.close_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
         row = row_of(experiment, ledger, states, end_s, roles, spans)
-        row.not_covered, row.conditions = self._faults.not_covered(), self._conditions
+        row.not_covered = self._faults.not_covered()
+        row.conditions = self._conditions
         row.notes = [
             *limits_of(experiment, row, ledger, self._load.clients.values()),
             *overload_of(row, self._late_s, self._cpu_s),
@@ -191,7 +198,8 @@ class _Run:
         return row
 
     async def _prepare(self) -> None:
-        experiment, watch = self._experiment, self._watch
+        experiment = self._experiment
+        watch = self._watch
         self._progress("starting")
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
         await watch.refresh()
@@ -221,7 +229,8 @@ class _Run:
 
     def _limit_retention(self) -> None:
         """Let a topic in memory delete old records if the load would fill the memory."""
-        experiment, plan = self._experiment, self._experiment.cluster
+        experiment = self._experiment
+        plan = self._experiment.cluster
         if plan.bootstrap_servers or plan.processes:
             return
         for name, topic in experiment.topics.items():
@@ -246,14 +255,17 @@ class _Run:
         return any(name.removeprefix("log.") in _RETENTION for name in names)
 
     async def _measure(self) -> None:
-        experiment, watch, load = self._experiment, self._watch, self._load
+        experiment = self._experiment
+        watch = self._watch
+        load = self._load
         watch.begin()
         load.begin()
         # Only the brokers of this process count, and in virtual time nothing does.
         plan = experiment.cluster
         is_here = not (self._is_virtual or plan.processes or self._cluster.is_kept)
         cpu_s = time.process_time if is_here else float
-        began_s, waited_s = cpu_s(), self._processor_wait_s()
+        began_s = cpu_s()
+        waited_s = self._processor_wait_s()
         async with asyncio.TaskGroup() as group:
             expiring = [name for name in experiment.topics if self._expires(name)]
             readers = (
@@ -286,7 +298,8 @@ class _Run:
         while True:
             await self._load.tend()
             self._faults.tend()
-            now_s, spans = self._watch.now_s(), self._faults.spans
+            now_s = self._watch.now_s()
+            spans = self._faults.spans
             self._ledger.sample_lags(now_s)
             if int(now_s) != shown:
                 shown = int(now_s)
@@ -296,7 +309,8 @@ class _Run:
             self._late_s += late_s if late_s > _STALL_S and now_s < self._load.end_s else 0.0
 
     async def _drain(self) -> None:
-        load, ledger = self._load, self._ledger
+        load = self._load
+        ledger = self._ledger
         await self._faults.repair_all()
         arrival_s = self._watch.now_s() + self._faults.in_transit_s()
         producers = [e for e in load.clients.values() if isinstance(e.plan, ProducerPlan)]

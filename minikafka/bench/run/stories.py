@@ -271,7 +271,8 @@ def _title(experiment: Experiment, key: StreamKey, number: int) -> str:
 
 
 def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Loss) -> RowStory:
-    of, name = str(loss.key[1]), experiment.producers[loss.key[0]].name
+    of = str(loss.key[1])
+    name = experiment.producers[loss.key[0]].name
     planned_s = ledger.streams[loss.key].planned_s(loss.number)
     at_s = planned_s if loss.acked is None else loss.acked.at_s
     before, *later = _roles(row, of, at_s, math.inf)
@@ -296,7 +297,8 @@ def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> R
         copy = stored.second_copy
         if copy is None or (key := (copy.producer, place)) not in ledger.streams:
             continue
-        stream, name = ledger.streams[key], experiment.producers[copy.producer].name
+        stream = ledger.streams[key]
+        name = experiment.producers[copy.producer].name
         planned_s = stream.planned_s(copy.number)
         steps: Story = [(planned_s, f"{name} was due to send the record.")]
         acks = (run.at_s for run in stream.samples if 0 <= copy.number - run.first < run.count)
@@ -396,7 +398,8 @@ def limits_of(
 
 def unused_keys(experiment: Experiment) -> Iterator[str]:
     """Yield a note for the keys that had no effect. A file may serve both kinds of cluster."""
-    plan, default = experiment.cluster, ClusterPlan()
+    plan = experiment.cluster
+    default = ClusterPlan()
     if plan.bootstrap_servers is None:
         names = ["client_config", "commands"]
         note = "Without bootstrap_servers, the run did not use {}."

@@ -26,7 +26,8 @@ def weighted_latencies(
 
     Records whose latencies differ by less than `ACCURACY` share an item.
     """
-    found, number = [], numbers.start
+    found = []
+    number = numbers.start
     while number < numbers.stop:
         latency_s = at_s - planned_s(number)
         count = min(max(1, int(latency_s * ACCURACY / interval_s)), numbers.stop - number)
@@ -107,7 +108,8 @@ class TimeSeries:
     ) -> Series:
         """Return all whole steps up to a time, or up to the last record."""
         self._at(end_s)
-        steps, step_s = self._steps, self._step_s
+        steps = self._steps
+        step_s = self._step_s
         used = (index for index, step in enumerate(steps) if step.written or step.processed)
         steps = steps[: max(1, round(end_s / step_s), *(index + 1 for index in used))]
         latencies = [step.latencies.latency() for step in steps]

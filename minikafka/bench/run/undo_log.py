@@ -42,7 +42,9 @@ class UndoLog:
         watch: ClusterWatch,
         announce: Callable[[list[str]], None],
     ) -> None:
-        self._experiment, self._cluster, self._watch = experiment, cluster, watch
+        self._experiment = experiment
+        self._cluster = cluster
+        self._watch = watch
         self._announce = announce
         self._open: dict[object, _Change] = {}
         self._replicas: dict[TopicPartition, tuple[int, ...]] = {}
@@ -53,7 +55,8 @@ class UndoLog:
         """Refuse topics and groups that are in use, and remember the cluster's layout."""
         if not self._cluster.is_kept:
             return
-        watch, groups = self._watch, [each.group for each in self._experiment.consumers]
+        watch = self._watch
+        groups = [each.group for each in self._experiment.consumers]
         states = {group: await admin.group_state(watch, group) for group in groups}
         for group, state in states.items():
             if state not in ("Empty", "Dead"):

@@ -49,7 +49,8 @@ async def create_missing(names: Iterable[str], context: RequestContext) -> None:
     The client requests the metadata again and sees the result there. If two requests create the
     same topic, the second one fails harmlessly.
     """
-    config, brokers = context.broker.config, _brokers(context)
+    config = context.broker.config
+    brokers = _brokers(context)
     await request_topics([creatable_topic(name, config, brokers) for name in names], context)
 
 

@@ -95,7 +95,8 @@ class Dispatcher:
                 if self._links.has_client_links:
                     self._pass_link(self._links, frame, connection, slot, listener)
                     return
-            key, version = header.api_key, header.api_version
+            key = header.api_key
+            version = header.api_version
             served = _EVERY_VERSION if from_broker else self._release.served
             if version not in served.get(key, ()):
                 self._unserved(header, frame, slot)
@@ -207,7 +208,8 @@ class Dispatcher:
         self, registration: Registration, request: Any, context: RequestContext
     ) -> Deferred[Any]:
         """Run a request that came as an object."""
-        api_key, version = registration.key, context.api_version
+        api_key = registration.key
+        version = context.api_version
         from_broker = context.from_broker
         result = self._run(registration, request, context)
         if self._broker.observer is not None:
@@ -248,7 +250,8 @@ class Dispatcher:
         later: Deferred[Any] = Deferred()
 
         def record(done: Deferred[Any]) -> None:
-            journal, broker = self._traffic.journal, self._broker.node_id
+            journal = self._traffic.journal
+            broker = self._broker.node_id
             try:
                 response = done.result()
             except BaseException as error:
@@ -291,8 +294,10 @@ class Dispatcher:
         self, faulty: FaultyRequest, header: RequestHeader, frame: memoryview, slot: Slot
     ) -> None:
         """Answer a request from a socket as the fault rules decide."""
-        request, faults = faulty.request, faulty.injection.faults
-        journal, broker = self._traffic.journal, self._broker.node_id
+        request = faulty.request
+        faults = faulty.injection.faults
+        journal = self._traffic.journal
+        broker = self._broker.node_id
 
         def finish(done: Deferred[Any]) -> None:
             try:
@@ -310,7 +315,8 @@ class Dispatcher:
     def _answer_of(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request; the value is its response object, or None for a request without one."""
         answer: Deferred[Any] = Deferred()
-        registration, request = faulty.registration, faulty.request
+        registration = faulty.registration
+        request = faulty.request
         version = faulty.context.api_version
 
         def finish(done: Deferred[Any]) -> None:
@@ -326,7 +332,8 @@ class Dispatcher:
 
         result = self._run(registration, request, faulty.context)
         if not isinstance(result, Deferred):
-            value, result = result, Deferred()
+            value = result
+            result = Deferred()
             result.set(value)
         result.on_done(finish)
         return answer
@@ -395,7 +402,8 @@ class Dispatcher:
         except (KafkaError, CloseConnection) as error:
             logger.debug("closing a connection: %s", error)
             if client_frame is not None:
-                journal, broker = self._traffic.journal, self._broker.node_id
+                journal = self._traffic.journal
+                broker = self._broker.node_id
                 journal.add_frame(broker, header, client_frame, request, None, None)
                 journal.add_close(broker, header, str(error) or "the broker stops")
             slot.close(str(error))
@@ -461,12 +469,14 @@ class Dispatcher:
             buffers: Sequence[Buffer] = ()
             response = None
         else:
-            key, version = header.api_key, header.api_version
+            key = header.api_key
+            version = header.api_version
             response = as_object(key, version, value)
             buffers = encode_response(key, version, header.correlation_id, response)
         links = self._links
         if links is not None and links.has_client_links and client_frame is not None:
-            client, size = header.client_id or "", sum(map(len, buffers))
+            client = header.client_id or ""
+            size = sum(map(len, buffers))
             links.deliver(self._broker.node_id, client, slot.answer, buffers, size=size)
         else:
             slot.answer(buffers)

@@ -122,7 +122,8 @@ class FaultInjector:
 
     def run(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request with its faults; the value is a response object, or None without one."""
-        injection, connection = faulty.injection, faulty.connection
+        injection = faulty.injection
+        connection = faulty.connection
         waits = any(fault.rule.delay or fault.rule.hold for fault in injection.faults)
         if connection is not None:
             connection.mute()
@@ -136,7 +137,8 @@ class FaultInjector:
     def _unmuting(self, answer: Deferred[Any], faulty: FaultyRequest) -> Deferred[Any]:
         """Return the same value; the connection continues after the response, or later."""
         later: Deferred[Any] = Deferred()
-        throttle_s, connection = faulty.injection.throttle_s, faulty.connection
+        throttle_s = faulty.injection.throttle_s
+        connection = faulty.connection
         assert connection is not None
 
         def pass_on(done: Deferred[Any]) -> None:
@@ -183,7 +185,8 @@ class FaultInjector:
 
     def _effect(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request as far as the rules let it, and write their errors into the response."""
-        injection, version = faulty.injection, faulty.context.api_version
+        injection = faulty.injection
+        version = faulty.context.api_version
         dropped = injection.dropped
         if dropped is not None and not dropped.after:
             return _closing(dropped)
@@ -208,8 +211,10 @@ class FaultInjector:
 
     def _in_parts(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request without the parts that fail, and add their errors to the response."""
-        key, version = faulty.key, faulty.context.api_version
-        request, errors = faulty.request, faulty.injection.errors
+        key = faulty.key
+        version = faulty.context.api_version
+        request = faulty.request
+        errors = faulty.injection.errors
         everything = self._parts(key, request)
         failing = [
             (error, everything if error.parts is None else error.parts) for error in errors
@@ -240,7 +245,8 @@ class FaultInjector:
         self, faulty: FaultyRequest, failing: Sequence[tuple[PartError, Sequence[Part]]]
     ) -> tuple[Any, bool]:
         """Return the request to run, and False if nothing is left of it."""
-        key, request = faulty.key, faulty.request
+        key = faulty.key
+        request = faulty.request
         if key == ApiKey.FETCH:
             return changed(request, max_wait_ms=0), True
         gone = {
@@ -285,7 +291,8 @@ def _closing(rule: FaultRule) -> Deferred[Any]:
 
 def _refusal(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     """Return the API's own response to a request that fails as a whole."""
-    on_error, version = faulty.registration.on_error, faulty.context.api_version
+    on_error = faulty.registration.on_error
+    version = faulty.context.api_version
     if on_error is None:
         return _closing(error.rule)
     refused = on_error(faulty.request, KafkaError(error.code, INJECTED), version)

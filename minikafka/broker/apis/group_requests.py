@@ -139,7 +139,8 @@ def describe_groups(
         member_fields: returns the fields that only members of this type have, from the group, the
             member and the metadata.
     """
-    asked, image = request.include_authorized_operations, context.broker.image
+    asked = request.include_authorized_operations
+    image = context.broker.image
 
     def described(group_id: str) -> Shape:
         try:

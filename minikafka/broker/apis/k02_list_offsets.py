@@ -46,8 +46,12 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
 
-_LATEST, _EARLIEST, _MAX_TIMESTAMP, _EARLIEST_LOCAL = -1, -2, -3, -4
-_LATEST_TIERED, _EARLIEST_NOT_TIERED = -5, -6
+_LATEST = -1
+_EARLIEST = -2
+_MAX_TIMESTAMP = -3
+_EARLIEST_LOCAL = -4
+_LATEST_TIERED = -5
+_EARLIEST_NOT_TIERED = -6
 # First version that defines each special timestamp.
 _KNOWN_FROM = {
     _LATEST: 0,
@@ -57,7 +61,8 @@ _KNOWN_FROM = {
     _LATEST_TIERED: 9,
     _EARLIEST_NOT_TIERED: 11,
 }
-_CONSUMER, _DEBUGGING = -1, -2
+_CONSUMER = -1
+_DEBUGGING = -2
 _ISOLATION_LEVELS = (0, 1)
 
 _NOT_FOUND = TimestampOffset(NO_TIMESTAMP, NO_OFFSET, NO_LEADER_EPOCH)
@@ -106,7 +111,8 @@ def list_offsets(request: Any, context: RequestContext) -> Shape:
 
 
 def _answer(topic: str, asked: Any, request: Any, context: RequestContext) -> Shape:
-    version, timestamp = context.api_version, asked.timestamp
+    version = context.api_version
+    timestamp = asked.timestamp
     if timestamp < 0 and version < _KNOWN_FROM.get(timestamp, version + 1):
         return _result(asked.partition_index, ErrorCode.UNSUPPORTED_VERSION)
     try:

@@ -78,7 +78,8 @@ def metadata(request: Any, context: RequestContext) -> Any:
     own.
     """
     view = context.broker.metadata
-    image, kept = view.shown, view.large_answers
+    image = view.shown
+    kept = view.large_answers
     controller_id = shown_controller(image, view.controller_id)
     key: object = None
     if kept and context.authorizer is None:
@@ -151,7 +152,8 @@ def _response(
 def _topics(
     request: Any, image: MetadataImage, addresses: Container[BrokerId], context: RequestContext
 ) -> list[Shape]:
-    version, asked = context.api_version, request.topics
+    version = context.api_version
+    asked = request.topics
 
     def shown(name: str) -> Shape:
         operations = _operations(request, name, context)

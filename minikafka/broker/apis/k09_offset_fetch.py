@@ -163,7 +163,8 @@ class _Found:
         shapes: list[Shape] = []
         refused: list[Shape] = []
         for topic in topics:
-            by_id, numbers = self._by_id, topic.partition_indexes
+            by_id = self._by_id
+            numbers = topic.partition_indexes
             name = self._image.topic_names.get(topic.topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
                 shapes.append(self._topic(name, topic.topic_id if by_id else ZERO_ID, numbers))

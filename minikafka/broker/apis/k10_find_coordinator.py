@@ -39,7 +39,9 @@ from minikafka.core.security.authorization import (
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
-_GROUP, _TRANSACTION, _SHARE = 0, 1, 2
+_GROUP = 0
+_TRANSACTION = 1
+_SHARE = 2
 _RESOURCE_TYPES = MappingProxyType(
     {_GROUP: ResourceType.GROUP, _TRANSACTION: ResourceType.TRANSACTIONAL_ID}
 )

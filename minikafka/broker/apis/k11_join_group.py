@@ -70,7 +70,8 @@ def join_group(request: Any, context: RequestContext) -> Deferred[Shape]:
     """Add a consumer to a group."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
-    config, version = context.broker.config, context.api_version
+    config = context.broker.config
+    version = context.api_version
     session_ms = to_ms(request.session_timeout)
     shortest_ms = config.group_min_session_timeout_ms
     if not shortest_ms <= session_ms <= config.group_max_session_timeout_ms:

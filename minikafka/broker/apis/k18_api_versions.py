@@ -65,10 +65,8 @@ def api_versions(request: Any, context: RequestContext) -> Any:
 
 def _check_reached(request: Any, context: RequestContext) -> None:
     """Raise KafkaError if the request names another broker, or only one of the two ids."""
-    cluster_id, node_id = (
-        optional(request, "cluster_id", None),
-        optional(request, "node_id", -1),
-    )
+    cluster_id = optional(request, "cluster_id", None)
+    node_id = optional(request, "node_id", -1)
     if cluster_id is None and node_id == -1:
         return
     if cluster_id is None or node_id == -1:

@@ -44,7 +44,8 @@ def _refusal(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
 
     The error for an id has the name of the topic only if the client may describe the topic.
     """
-    image, by_id = context.broker.image, topic.name is None
+    image = context.broker.image
+    by_id = topic.name is None
     name = image.topic_names.get(topic.topic_id) if by_id else topic.name
     if name is None or (not by_id and topic.topic_id != ZERO_ID):
         return None  # the controller refuses it for another reason

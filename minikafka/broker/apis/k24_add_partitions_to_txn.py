@@ -121,7 +121,8 @@ async def _change_or_check(
     if refused:
         codes = dict.fromkeys(command.partitions, ErrorCode.OPERATION_NOT_ATTEMPTED)
         return {**codes, **refused}
-    transactions, key = context.broker.transactions, command.transactional_id
+    transactions = context.broker.transactions
+    key = command.transactional_id
     try:
         if verify_only:
             verified = transactions.of(key).read_stable(

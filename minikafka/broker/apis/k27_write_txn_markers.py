@@ -134,7 +134,8 @@ def _write_marker(
     timestamp_ms = broker.clock.wall_ms()
     batch = build_marker(*producer, marker, timestamp_ms)
     info = leader.append(batch, -1, timestamp_ms, AppendOrigin.COORDINATOR)
-    end_offset, tenure = info.last_offset + 1, leader.tenure
+    end_offset = info.last_offset + 1
+    tenure = leader.tenure
     if groups is not None:
         groups.appended((TransactionEnded(producer[0], marker.committed),), end_offset)
 

@@ -84,7 +84,8 @@ def describe_configs(request: Any, context: RequestContext) -> Shape:
         raise described(ErrorCode.INVALID_REQUEST)
     image = context.broker.image
     synonyms = optional(request, "include_synonyms", False)
-    results, refused = [], []
+    results = []
+    refused = []
     for each in request.resources:
         error = config_refusal(
             context, Operation.DESCRIBE_CONFIGS, each.resource_type, each.resource_name

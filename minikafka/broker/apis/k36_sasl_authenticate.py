@@ -32,7 +32,8 @@ from minikafka.core.wire.versions import ApiKey
 @api(ApiKey.SASL_AUTHENTICATE, on_error=error_and_message)
 async def sasl_authenticate(request: Any, context: RequestContext) -> Shape:
     """Check a token of a client."""
-    session, clock = context.session, context.broker.clock
+    session = context.session
+    clock = context.broker.clock
     if not isinstance(session, SaslSession) or session.is_complete:
         raise KafkaError(
             ErrorCode.ILLEGAL_SASL_STATE,

@@ -59,6 +59,7 @@ def vote(request: Any, context: RequestContext) -> Shape:
 
 def _makes_sense(partition: Any, *, pre_vote: bool) -> bool:
     """Return True if a candidate of this epoch can have such a log."""
-    log_epoch, epoch = partition.last_offset_epoch, partition.replica_epoch
+    log_epoch = partition.last_offset_epoch
+    epoch = partition.replica_epoch
     is_earlier = log_epoch <= epoch if pre_vote else log_epoch < epoch
     return bool(is_earlier and partition.last_offset >= 0 and log_epoch >= 0)

@@ -69,11 +69,13 @@ def _unknown(index: int) -> Shape:
 
 
 def _partition(broker: Broker) -> Shape:
-    machine, clock = broker.quorum.machine, broker.clock
+    machine = broker.quorum.machine
+    clock = broker.clock
     leadership = machine.leadership
     if leadership is None:
         raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    now_ms, timestamp_ms = clock.steady_ms(), clock.wall_ms()
+    now_ms = clock.steady_ms()
+    timestamp_ms = clock.wall_ms()
     own = FetcherState(
         machine.log.log_end_offset, now_ms, timestamp_ms, caught_up_timestamp_ms=timestamp_ms
     )

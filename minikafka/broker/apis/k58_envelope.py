@@ -45,7 +45,8 @@ async def handle_enclosed(request: Any, context: RequestContext) -> Shape:
 
 
 async def _response(forwarded: ForwardedRequest, context: RequestContext) -> Any:
-    client, broker = forwarded.client, context.broker
+    client = forwarded.client
+    broker = context.broker
     session = Session(client.principal, token_authenticated=client.token_authenticated)
     own = RequestContext(
         broker,

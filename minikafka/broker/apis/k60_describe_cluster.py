@@ -24,7 +24,8 @@ from minikafka.core.metadata.image import BrokerImage
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
-_BROKERS, _CONTROLLERS = 1, 2
+_BROKERS = 1
+_CONTROLLERS = 2
 
 
 @api(ApiKey.DESCRIBE_CLUSTER, on_error=error_and_message)

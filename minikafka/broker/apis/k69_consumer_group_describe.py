@@ -28,7 +28,8 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
-_CLASSIC_MEMBER, _CONSUMER_MEMBER = 0, 1
+_CLASSIC_MEMBER = 0
+_CONSUMER_MEMBER = 1
 
 
 @api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_refused)

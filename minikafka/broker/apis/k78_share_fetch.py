@@ -95,8 +95,10 @@ def _has_batches(request: Any) -> bool:
 
 async def _session(request: Any, context: RequestContext) -> ShareSession | None:
     """Return the member's session, or None if the request ends it."""
-    sessions, key = context.broker.shares.sessions, session_key(request)
-    epoch, places = request.share_session_epoch, list(_places(request.topics))
+    sessions = context.broker.shares.sessions
+    key = session_key(request)
+    epoch = request.share_session_epoch
+    places = list(_places(request.topics))
     if epoch == FINAL_EPOCH:
         sessions.find(key, epoch)
         return None
@@ -191,7 +193,8 @@ def _shape(
     request: Any,
     context: RequestContext,
 ) -> Shape:
-    epoch, group_id = request.share_session_epoch, request.group_id or ""
+    epoch = request.share_session_epoch
+    group_id = request.group_id or ""
     results: list[tuple[TopicId, Shape]] = []
     owed = dict(errors)
     for each in found:

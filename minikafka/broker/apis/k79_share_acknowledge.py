@@ -41,7 +41,8 @@ async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
     epoch = request.share_session_epoch
     if epoch == INITIAL_EPOCH:
         raise described(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
-    shares, key = context.broker.shares, session_key(request)
+    shares = context.broker.shares
+    key = session_key(request)
     shares.sessions.find(key, epoch)
     errors = await acknowledged(begin_acknowledging(request, context))
     if epoch == FINAL_EPOCH:

@@ -39,7 +39,8 @@ async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
     """Make an observer a voter."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
-    quorum, clock = broker.quorum, broker.clock
+    quorum = broker.quorum
+    clock = broker.clock
     check_cluster(request, broker.cluster_id)
     directory_id = request.voter_directory_id or ZERO_ID
     if request.voter_id < 0 or not request.listeners or directory_id == ZERO_ID:

@@ -39,7 +39,8 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
-_NOT_REQUESTED, _NOT_STORED = 0, 1
+_NOT_REQUESTED = 0
+_NOT_STORED = 1
 
 
 def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:

@@ -96,7 +96,9 @@ async def _topic(
     topic = context.broker.image.topics.get(name)
     partitions: list[Shape] = []
     for number in numbers:
-        found, error, lag = _NO_STATE, None, -1
+        found = _NO_STATE
+        error = None
+        lag = -1
         if topic is not None:
             place = TopicPartition(name, number)
             # Like Kafka, send -1 if the share coordinator returns an error.
@@ -107,7 +109,8 @@ async def _topic(
             try:
                 lag = await _lag(place, found, context)
             except KafkaError as refusal:
-                found, error = _NO_ANSWER, refusal
+                found = _NO_ANSWER
+                error = refusal
         partitions.append(_partition(number, found, lag, error))
     topic_id = ZERO_ID if topic is None else topic.topic_id
     return {"topic_name": name, "topic_id": topic_id, "partitions": partitions}

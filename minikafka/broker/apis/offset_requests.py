@@ -41,7 +41,8 @@ class OffsetsInRequest:
             known = image.topics.get(name)
             count = 0 if known is None else len(known.partitions)
             if not context.may(Operation.READ, ResourceType.TOPIC, name):
-                known, missing = None, ErrorCode.TOPIC_AUTHORIZATION_FAILED
+                known = None
+                missing = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             for each in topic.partitions:
                 partition = TopicPartition(name, each.partition_index)
                 if known is None or not 0 <= each.partition_index < count:

@@ -42,7 +42,8 @@ def in_old_format(
                 try:
                     records = message_set(cast("list[Batch]", partition.batches), magic)
                 except KafkaError:
-                    partition.error_code, records = ErrorCode.CORRUPT_MESSAGE, b""
+                    partition.error_code = ErrorCode.CORRUPT_MESSAGE
+                    records = b""
                 partition.batches = ()
                 partition.records, partition.size = memoryview(records), len(records)
         return response

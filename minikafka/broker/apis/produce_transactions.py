@@ -149,7 +149,8 @@ async def _verified(
     Most producers begin the next transaction before all markers of the last one are written. An
     error would cost them a longer pause.
     """
-    broker, version = context.broker, context.api_version
+    broker = context.broker
+    version = context.api_version
     config = broker.config
     pause_ms = config.get_int("add.partitions.to.txn.retry.backoff.ms")
     limit_ms = config.get_int("add.partitions.to.txn.retry.backoff.max.ms")

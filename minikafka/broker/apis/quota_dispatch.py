@@ -193,7 +193,8 @@ class QuotaDispatcher(Dispatcher):
         self, header: RequestHeader, request: Any, value: Any, slot: _LimitedSlot, size: int
     ) -> int:
         """Count a request of some bytes; return for how many milliseconds the client must wait."""
-        quotas, key = self._quotas, header.api_key
+        quotas = self._quotas
+        key = header.api_key
         client = slot.connection.session.principal.name, header.client_id or ""
         now_ms = self._broker.clock.monotonic_ms()
         throttle_ms = 0
@@ -232,7 +233,8 @@ class QuotaDispatcher(Dispatcher):
 
 def _size(header: RequestHeader, value: Any) -> int:
     """Return the size of a response as Kafka counts it: with its length, without its header."""
-    key, version = header.api_key, header.api_version
+    key = header.api_key
+    version = header.api_version
     is_flexible = key != ApiKey.FETCH or version >= _FLEXIBLE_FETCH
     buffers = encode_response(key, version, 0, as_object(key, version, value))
     return sum(map(len, buffers)) - (5 if is_flexible else 4)

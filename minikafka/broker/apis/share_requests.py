@@ -130,7 +130,9 @@ def _check_batches(batches: Iterable[Any], types_max: int) -> None:
     """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
     for each in batches:
-        first, last, types = each.first_offset, each.last_offset, each.acknowledge_types
+        first = each.first_offset
+        last = each.last_offset
+        types = each.acknowledge_types
         fits = len(types) == 1 or (len(types) > 1 and len(types) == last - first + 1)
         if not (end <= first <= last and fits and all(0 <= t <= types_max for t in types)):
             raise KafkaError(ErrorCode.INVALID_REQUEST)

@@ -36,7 +36,8 @@ def check_token_request(context: RequestContext) -> None:
 
 async def forward_token_request(key: ApiKey, request: object, context: RequestContext) -> Any:
     """Return the active controller's response."""
-    services, client = context.broker.services, context.forwarded_client
+    services = context.broker.services
+    client = context.forwarded_client
     return await forward(services, key, context.api_version, request, client)
 
 
@@ -83,7 +84,8 @@ async def change_expiry(
 ) -> Any:
     """Let the active controller call `change`, which is `renew_token` or `expire_token`."""
     check_token_request(context)
-    broker, proof = context.broker, bytes(request.hmac)
+    broker = context.broker
+    proof = bytes(request.hmac)
     if not broker.is_controller:
         return await forward_token_request(key, request, context)
     expires_ms = await broker.quorum.decide(

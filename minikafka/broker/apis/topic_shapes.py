@@ -84,15 +84,19 @@ def partition_shape(
         for replica in partition.replicas
         if replica not in addresses or brokers[replica].fenced
     ]
-    replicas, isr = list(partition.replicas), list(partition.isr)
+    replicas = list(partition.replicas)
+    isr = list(partition.isr)
     if alive_only:
         replicas = [replica for replica in replicas if replica not in offline]
         isr = [replica for replica in isr if replica not in offline]
-    leader, code = partition.leader, ErrorCode.NONE
+    leader = partition.leader
+    code = ErrorCode.NONE
     if leader not in brokers:
-        leader, code = NO_LEADER, ErrorCode.LEADER_NOT_AVAILABLE
+        leader = NO_LEADER
+        code = ErrorCode.LEADER_NOT_AVAILABLE
     elif leader not in addresses:
-        leader, code = NO_LEADER, no_listener
+        leader = NO_LEADER
+        code = no_listener
     elif len(replicas) + len(isr) < len(partition.replicas) + len(partition.isr):
         code = ErrorCode.REPLICA_NOT_AVAILABLE
     return {

@@ -237,7 +237,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self.partition.high_watermark_moved.watchers.pop(self, None)
         if self._alarm is not None:
             self._alarm.finish()
-        waiting, self._waiting = self._waiting, deque()
+        waiting = self._waiting
+        self._waiting = deque()
         for write in waiting:
             write.settle(ErrorCode.NOT_COORDINATOR)
         self.coordinator.unload(ErrorCode.NOT_COORDINATOR)

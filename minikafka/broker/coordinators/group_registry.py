@@ -175,7 +175,8 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
         from minikafka.core.groups.group_coordinator import GroupCoordinator
 
-        services, index = self._services, partition.topic_partition.partition
+        services = self._services
+        index = partition.topic_partition.partition
         seeds = services.seeds.child(f"groups:{index}:{leader_epoch}")
         coordinator = GroupCoordinator(self._limits, seeds)
         coordinator.on_topics(self._topics.topics, ())

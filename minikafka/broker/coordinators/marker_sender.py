@@ -29,7 +29,8 @@ from minikafka.core.wire.shapes import build_request, by_topic
 from minikafka.core.wire.versions import ApiKey
 
 _MARKERS_VERSION = 2
-_PAUSE_MS, _PAUSE_MAX_MS = 50, 1_000
+_PAUSE_MS = 50
+_PAUSE_MAX_MS = 1_000
 
 
 class MarkerSender:
@@ -49,7 +50,8 @@ class MarkerSender:
 
     async def run(self) -> None:
         """Send all markers and complete the transaction; stop if the coordinator moves."""
-        coordinated, owed = self._coordinated, self._owed
+        coordinated = self._coordinated
+        owed = self._owed
         if delay_ms := self._services.config.transaction_marker_delay_ms:
             await self._services.purgatory.pause(delay_ms)
             if coordinated.closed:

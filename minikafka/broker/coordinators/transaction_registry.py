@@ -63,7 +63,8 @@ class ProducerIds:
 
     def _refilled(self, done: Deferred[None]) -> None:
         self._refill = None
-        waiting, self._waiting = self._waiting, []
+        waiting = self._waiting
+        self._waiting = []
         for waiter in waiting:
             try:
                 done.result()

@@ -114,7 +114,8 @@ class TransactionVerifier:
 
     def enter(self, transactional_id: str) -> tuple[Deferred[None] | None, Deferred[None]]:
         """Return the earlier batch to wait for, or None, and the value for `leave`."""
-        earlier, mine = self._last.get(transactional_id), Deferred[None]()
+        earlier = self._last.get(transactional_id)
+        mine = Deferred[None]()
         self._last[transactional_id] = mine
         return earlier, mine
 

@@ -130,7 +130,8 @@ class Channel:
     def reset(self, why: str) -> None:
         """Fail all pending requests; later ones use a new connection."""
         self._incarnation += 1
-        failed, self._pending = self._pending, deque()
+        failed = self._pending
+        self._pending = deque()
         for pending in failed:
             if not pending.done:
                 pending.fail(ChannelClosed(f"channel to {self.target}: {why}"))
@@ -187,7 +188,8 @@ class MemoryChannel(Channel):
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         size = 0
         if self.links.has_bandwidth:
-            key, version = pending.api_key, pending.version
+            key = pending.api_key
+            version = pending.version
             size = sum(map(len, encode_request(key, version, 0, self._client_id, request)))
         self.links.deliver(
             self.source,

@@ -247,7 +247,8 @@ class Connection(asyncio.BufferedProtocol):
             if self._large is not None:
                 self._large_filled += nbytes
                 if self._large_filled == len(self._large):
-                    frame, self._large = self._large, None
+                    frame = self._large
+                    self._large = None
                     self._take(frame)
             else:
                 self._filled += nbytes
@@ -327,7 +328,8 @@ class Connection(asyncio.BufferedProtocol):
 
     def close_at(self, slot: Slot, reason: str = "") -> None:
         """Close the connection when all responses before this slot have been written."""
-        self._last, self._reason_of_last = slot, reason
+        self._last = slot
+        self._reason_of_last = reason
         if self._slots and self._slots[0] is slot:
             self.close(reason)
 
@@ -456,13 +458,16 @@ class Connection(asyncio.BufferedProtocol):
 
     def _split(self) -> None:
         """Split the read buffer into frames, and move an incomplete one to its start."""
-        scratch, filled, position = self._scratch, self._filled, self._consumed
+        scratch = self._scratch
+        filled = self._filled
+        position = self._consumed
         while filled - position >= 4 and not self.closed and not self._mutes:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not 0 < length <= self._frame_bytes_max:
                 self.refuse(_bad_frame(bytes(scratch[position:filled]), self._frame_bytes_max))
                 return
-            start, end = position + 4, position + 4 + length
+            start = position + 4
+            end = position + 4 + length
             if end > filled:
                 if length + 4 > len(scratch) // 4:
                     self._begin_large(length, start, filled)

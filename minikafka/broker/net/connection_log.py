@@ -85,7 +85,8 @@ class ConnectionLog:
     def _record(self, connection: Connection, ending: str) -> ConnectionRecord:
         connection.check_dropped()
         number, broker, listener, opened_ms = self._open[connection]
-        reason, is_closed = connection.reason or ending, bool(ending) or connection.closed
+        reason = connection.reason or ending
+        is_closed = bool(ending) or connection.closed
         return ConnectionRecord(
             number,
             broker,

@@ -54,7 +54,9 @@ class _Link:
     def recall(self) -> None:
         """Let data that is queued for the former bandwidth wait for a new departure."""
         if self.bandwidth < inf:
-            self.round, self.in_flight, self.free_at = self.round + 1, 0, -inf
+            self.round = self.round + 1
+            self.in_flight = 0
+            self.free_at = -inf
 
 
 class LinkTable:
@@ -130,7 +132,9 @@ class LinkTable:
 
     def set_link(self, fault: SetLink) -> None:
         """Slow down data from `a` to `b`, and back unless `oneway`; see `ClusterNetwork.set_link`."""
-        latency, jitter, bandwidth = fault.latency, fault.jitter, fault.bandwidth
+        latency = fault.latency
+        jitter = fault.jitter
+        bandwidth = fault.bandwidth
         pairs = list(product(self._expanded(fault.a), self._expanded(fault.b)))
         for pair in pairs if fault.oneway else (*pairs, *((to, of) for of, to in pairs)):
             link = self._link(*pair)
@@ -140,7 +144,8 @@ class LinkTable:
                 link.jitter = jitter
             if bandwidth is not None:
                 link.recall()
-                link.bandwidth, self.has_bandwidth = bandwidth, True
+                link.bandwidth = bandwidth
+                self.has_bandwidth = True
         self._let_go()
 
     def cuts(self) -> list[tuple[Endpoint, Endpoint]]:
@@ -186,8 +191,10 @@ class LinkTable:
         if self.has_client_links and client_id not in self.clients:
             for pair, model in [each for each in self._links.items() if CLIENTS in each[0]]:
                 link = self._link(*(client_id if end == CLIENTS else end for end in pair))
-                link.cut, link.latency = model.cut, model.latency
-                link.jitter, link.bandwidth = model.jitter, model.bandwidth
+                link.cut = model.cut
+                link.latency = model.latency
+                link.jitter = model.jitter
+                link.bandwidth = model.bandwidth
         self.clients[client_id] = None
         if len(self.clients) > CLIENTS_MAX:
             del self.clients[next(iter(self.clients))]
@@ -228,7 +235,8 @@ class LinkTable:
             delay = max(0.0, delay + link.jitter * (2 * self.chance() - 1))
         if link.bandwidth < inf:
             assert self._time is not None
-            now, size = self._time.time(), link.waiting[link.in_flight][2]
+            now = self._time.time()
+            size = link.waiting[link.in_flight][2]
             link.free_at = max(now, link.free_at) + size / link.bandwidth
             delay += link.free_at - now
         return delay

@@ -141,7 +141,8 @@ class Server:
 
     def protect(self, handler: FrameHandler, protection: Protection) -> None:
         """Replace the handler and the protection, before `start`."""
-        self.handler, self._protection = handler, protection
+        self.handler = handler
+        self._protection = protection
 
     @property
     def connections(self) -> tuple[Connection, ...]:
@@ -180,7 +181,8 @@ class Server:
         self._connections[connection] = None
         if self.on_accepted is not None:
             self.on_accepted(connection)
-        connection.on_made, connection.on_refused = self._on_made, self.on_refused
+        connection.on_made = self._on_made
+        connection.on_refused = self.on_refused
         if self._drops_connects:
             # DIVERGENCE(unanswered-connects): the connect has succeeded, and nothing else does.
             self._unanswered = [each for each in self._unanswered if not each.closed]
@@ -218,10 +220,12 @@ class Server:
     def answer_connects(self) -> None:
         """End `drop_connects`."""
         self._drops_connects = False
-        backlog, self._backlog = self._backlog, None
+        backlog = self._backlog
+        self._backlog = None
         if backlog is not None:
             backlog.end()
-        waiting, self._unanswered = self._unanswered, []
+        waiting = self._unanswered
+        self._unanswered = []
         for connection in () if self._held else waiting:
             connection.release()
 
@@ -249,8 +253,10 @@ class Server:
         self._stopped = True
         if self._server is None:
             return
-        server, self._server = self._server, None
-        backlog, self._backlog = self._backlog, None
+        server = self._server
+        self._server = None
+        backlog = self._backlog
+        self._backlog = None
         if backlog is not None:
             backlog.close()
         try:

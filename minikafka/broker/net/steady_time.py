@@ -138,7 +138,9 @@ class SteadyTime:
     def _on_tick(self) -> None:
         """Make the calls that are due now; timers that they set wait for the next tick."""
         self._tick = None
-        now, heap, due = self.time(), self._heap, []
+        now = self.time()
+        heap = self._heap
+        due = []
         self._left = STEP_S
         while heap and heap[0][0] <= now:
             due.append(heappop(heap)[2])

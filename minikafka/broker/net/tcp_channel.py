@@ -61,7 +61,8 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             self._connecting = None
         self._outbox.clear()
         self._by_correlation.clear()
-        self._large, self._filled = None, 0
+        self._large = None
+        self._filled = 0
         super().reset(why)
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:
@@ -111,7 +112,8 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             self.reset("connection lost")
             return
         self._transport = transport
-        outbox, self._outbox = self._outbox, []
+        outbox = self._outbox
+        self._outbox = []
         transport.writelines(outbox)
 
     async def _open(self, host: str, port: int) -> asyncio.WriteTransport:
@@ -135,12 +137,16 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         if self._large is None:
             self._split()
         elif self._filled == len(self._large):
-            frame, self._large, self._filled = self._large, None, 0
+            frame = self._large
+            self._large = None
+            self._filled = 0
             self._came(frame)
 
     def _split(self) -> None:
         """Split the read buffer into frames, and move the rest to its start."""
-        scratch, filled, position = self._scratch, self._filled, 0
+        scratch = self._scratch
+        filled = self._filled
+        position = 0
         while filled - position >= LENGTH.size:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not LENGTH.size <= length <= RESPONSE_BYTES_MAX:

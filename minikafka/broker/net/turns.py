@@ -86,7 +86,8 @@ class Turns:
                     left -= 1
                     step, args = steps.popleft()
                 elif self._last_steps:
-                    step, args = self._last_steps.pop(0), ()
+                    step = self._last_steps.pop(0)
+                    args = ()
                 else:
                     break
                 try:

@@ -103,11 +103,15 @@ class AppliedMetadata:
         end = self._delayed[0][0] if self._delayed else self._log.high_watermark
         if end <= start:
             return
-        records, size, epoch, timestamp_ms = [], 0, self._metadata.image.epoch, NO_TIMESTAMP
+        records = []
+        size = 0
+        epoch = self._metadata.image.epoch
+        timestamp_ms = NO_TIMESTAMP
         for batch in committed_batches(self._log, start, end):
             records += [decode_record(payload) for payload in batch.payloads]
             size += sum(map(len, batch.payloads))
-            epoch, timestamp_ms = batch.epoch, batch.timestamp_ms
+            epoch = batch.epoch
+            timestamp_ms = batch.timestamp_ms
         image, delta = self._metadata.image.apply(records, end, epoch)
         # A topic may have been created again with the same name.
         removed = MetadataDelta(topics_removed=delta.topics_removed)

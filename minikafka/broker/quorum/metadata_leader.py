@@ -57,7 +57,8 @@ class MetadataLeader(PartitionLeader):
         self, replica: ReplicaKey, fetch_offset: Offset, last_fetched_epoch: int
     ) -> bool:
         """Record the offset of a voter or observer; return whether the high watermark advanced."""
-        before, clock = self.log.high_watermark, self._clock
+        before = self.log.high_watermark
+        clock = self._clock
         self._machine.on_fetch(
             replica,
             fetch_offset,

@@ -179,7 +179,8 @@ class QuorumDriver:
                 that role before the records are applied; the next controller may still commit
                 them. Also the errors of the decision.
         """
-        machine, services = self.machine, self._services
+        machine = self.machine
+        services = self._services
         is_late = services.config.metadata_apply_delay_ms > 0
         end, decision = self._carry_out(decide)
         epoch = machine.epoch
@@ -229,8 +230,10 @@ class QuorumDriver:
                 REQUEST_TIMED_OUT if the change is not committed in time. It may be committed
                 later.
         """
-        machine, services = self.machine, self._services
-        clock, controller = services.clock, self.controller
+        machine = self.machine
+        services = self._services
+        clock = services.clock
+        controller = self.controller
         if controller is None:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
         machine.check_voters_may_change()
@@ -314,7 +317,8 @@ class QuorumDriver:
 
     def _lead(self) -> None:
         """Become the controller: replay the whole log, then accept decisions."""
-        services, machine = self._services, self.machine
+        services = self._services
+        machine = self.machine
         self._fetcher.stop()
         controller = Controller(
             services.config, services.seeds.child("controller"), self._services.metadata.image

@@ -109,7 +109,9 @@ class QuorumFetcher:
     def _fetch(self) -> None:
         assert self._asked is not None
         target, epoch = self._asked
-        services, machine, log = self._services, self._machine, self._machine.log
+        services = self._services
+        machine = self._machine
+        log = self._machine.log
         wanted = FetchPartition(
             0,
             epoch,
@@ -179,7 +181,8 @@ class QuorumFetcher:
             self._retry()
             self._carry([])
             return
-        machine, now_ms = self._machine, self._services.clock.steady_ms()
+        machine = self._machine
+        now_ms = self._services.clock.steady_ms()
         if found.error_code:
             self._on_refused(found, now_ms)
             return

@@ -148,7 +148,8 @@ def only_partition(message: Any) -> Any:
     """
     if len(message.topics) != 1 or len(message.topics[0].partitions) != 1:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "the quorum has one partition")
-    topic, partition = message.topics[0], message.topics[0].partitions[0]
+    topic = message.topics[0]
+    partition = message.topics[0].partitions[0]
     if topic.topic_name != CLUSTER_METADATA_TOPIC or partition.partition_index != _PARTITION:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "the quorum is that of the metadata log")
     return partition

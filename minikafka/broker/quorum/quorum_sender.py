@@ -47,7 +47,8 @@ class QuorumSender:
 
     def send(self, effect: SendVote | SendBeginEpoch | SendEndEpoch) -> None:
         """Send one message; it fails after controller.quorum.request.timeout.ms."""
-        cluster_id, own_id = self._services.cluster_id, self._services.node_id
+        cluster_id = self._services.cluster_id
+        own_id = self._services.node_id
         voter = self._voter(effect.target)
         if isinstance(effect, SendVote):
             request = messages.vote_request(cluster_id, voter, effect.request)
@@ -58,11 +59,13 @@ class QuorumSender:
             return
         if isinstance(effect, SendBeginEpoch):
             request = messages.begin_epoch_request(cluster_id, voter, own_id, effect.epoch)
-            key, version = ApiKey.BEGIN_QUORUM_EPOCH, messages.BEGIN_EPOCH_VERSION
+            key = ApiKey.BEGIN_QUORUM_EPOCH
+            version = messages.BEGIN_EPOCH_VERSION
         else:
             preferred = [self._voter(each) for each in effect.preferred]
             request = messages.end_epoch_request(cluster_id, own_id, effect.epoch, preferred)
-            key, version = ApiKey.END_QUORUM_EPOCH, messages.END_EPOCH_VERSION
+            key = ApiKey.END_QUORUM_EPOCH
+            version = messages.END_EPOCH_VERSION
         self._under_way += 1
         self._channel(effect.target).request(key, version, request).on_done(self._on_told)
 
@@ -79,7 +82,8 @@ class QuorumSender:
         return self._services.channels.to(target, "quorum", timeout_ms)
 
     def _on_vote(self, effect: SendVote, done: Deferred[Any]) -> None:
-        machine, clock = self._machine, self._services.clock
+        machine = self._machine
+        clock = self._services.clock
         try:
             answer = messages.vote_answer(done.result())
         except (ChannelClosed, KafkaError):
@@ -99,6 +103,7 @@ class QuorumSender:
         try:
             leader_id, epoch = messages.leader_in_response(done.result())
         except (ChannelClosed, KafkaError):
-            leader_id, epoch = -1, -1
+            leader_id = -1
+            epoch = -1
         now_ms = self._services.clock.steady_ms()
         self._carry(self._machine.on_leader(leader_id, epoch, now_ms))

@@ -34,7 +34,8 @@ class LogFlusher:
         now_ms = self._clock.monotonic_ms()
         since_ms = now_ms if self._new_since_ms is None else self._new_since_ms
         self._new_since_ms = None
-        former, self._flushed = self._flushed, {}
+        former = self._flushed
+        self._flushed = {}
         for partition in self._replicas:
             log = partition.log
             end_offset, flushed_ms = former.get(log, (log.durable_end_offset, since_ms))

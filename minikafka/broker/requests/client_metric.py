@@ -16,10 +16,17 @@ from msgspec import Struct
 
 _Field: TypeAlias = int | memoryview
 
-_VARINT, _FIXED64, _BYTES, _FIXED32 = 0, 1, 2, 5
-_LONG, _DOUBLE = struct.Struct("<q"), struct.Struct("<d")
-_GAUGE, _SUM = 5, 7
-_AS_DOUBLE, _AS_LONG, _LABELS = 4, 6, 7
+_VARINT = 0
+_FIXED64 = 1
+_BYTES = 2
+_FIXED32 = 5
+_LONG = struct.Struct("<q")
+_DOUBLE = struct.Struct("<d")
+_GAUGE = 5
+_SUM = 7
+_AS_DOUBLE = 4
+_AS_LONG = 6
+_LABELS = 7
 
 
 class ClientMetric(Struct, frozen=True):
@@ -122,7 +129,8 @@ def _fields(message: memoryview) -> Iterator[tuple[int, _Field]]:
     at = 0
     while at < len(message):
         tag, at = _varint(message, at)
-        kind, field = tag & 7, tag >> 3
+        kind = tag & 7
+        field = tag >> 3
         if kind == _VARINT:
             value, at = _varint(message, at)
             yield field, value

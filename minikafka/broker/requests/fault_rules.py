@@ -84,7 +84,8 @@ class ActiveFault:
     def let_go(self) -> None:
         """Release the requests that this rule holds, and hold no further requests."""
         self.released = True
-        waiting, self.on_release = self.on_release, []
+        waiting = self.on_release
+        self.on_release = []
         for wake in waiting:
             wake()
 

@@ -135,18 +135,21 @@ class RecordedRequest:
     @cached_property
     def request(self) -> Any:
         """Decode the request."""
-        header, request = self._exchange.header, self._exchange.request
+        header = self._exchange.header
+        request = self._exchange.request
         if request is None:
             return None
         if isinstance(request, memoryview):
-            key, version = header.api_key, header.api_version
+            key = header.api_key
+            version = header.api_version
             request = decode_request(key, version, request, header.body_position)
         return without_secrets(header.api_key, request)
 
     @cached_property
     def response(self) -> Any:
         """Decode the response."""
-        header, response = self._exchange.header, self._exchange.response
+        header = self._exchange.header
+        response = self._exchange.response
         if self.closed is not None:
             return None
         if isinstance(response, (bytes, bytearray, memoryview)):

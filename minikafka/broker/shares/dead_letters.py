@@ -199,7 +199,8 @@ def _batches(records: Iterable[DecodedRecord], bytes_max: int) -> Iterator[Batch
         more = build_batch([record]).size - HEADER_BYTES + _DELTA_BYTES
         if waiting and size + more > bytes_max:
             yield build_batch(waiting)
-            waiting, size = [], HEADER_BYTES
+            waiting = []
+            size = HEADER_BYTES
         waiting.append(record)
         size += more
     if waiting:

@@ -24,7 +24,8 @@ from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 _ATTEMPTS = 5
-_BACKOFF_MS, _BACKOFF_MAX_MS = 1_000, 30_000
+_BACKOFF_MS = 1_000
+_BACKOFF_MAX_MS = 30_000
 # Without this wait, the first member would wait for another attempt and another heartbeat.
 _TOPIC_WAIT_MS = 5_000
 _SHARE_KEY_TYPE = 2

@@ -198,7 +198,8 @@ class ShareFetch(Delayed):
         target.live.arm()
         if not acquired:
             return ShareFetchResult(target)
-        first, last = acquired[0].first, acquired[-1].last
+        first = acquired[0].first
+        last = acquired[-1].last
         held = [b for b in batches if b.last_offset >= first and b.base_offset <= last]
         return ShareFetchResult(target, None, acquired, held)
 

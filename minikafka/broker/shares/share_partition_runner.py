@@ -171,7 +171,8 @@ class SharePartitionRunner:
         """Return the stored start offset, or the offset that `share.auto.offset.reset` selects."""
         if stored.start_offset >= 0:
             return stored.start_offset
-        services, log = self._services, self.partition.log
+        services = self._services
+        log = self.partition.log
         config = share_group_config(services.metadata.image, self.key.group_id)
         reset = str(config["share.auto.offset.reset"])
         if reset == "earliest":
@@ -201,7 +202,8 @@ class SharePartitionRunner:
         self._on_dropped(self)
         if self._lock is not None:
             self._lock.finish()
-        waiting, self._waiting = self._waiting, deque()
+        waiting = self._waiting
+        self._waiting = deque()
         for write in waiting:
             write.answer.fail(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
         self.changed.wake()
@@ -265,7 +267,8 @@ class SharePartitionRunner:
     async def _write_all(self) -> None:
         """Store all waiting writes in one request, until there are none."""
         while self._waiting and not self.dropped:
-            writes, self._waiting = tuple(self._waiting), deque()
+            writes = tuple(self._waiting)
+            self._waiting = deque()
             assert self.share is not None
             batches = [batch for write in writes for batch in write.batches]
             error: KafkaError | None = None

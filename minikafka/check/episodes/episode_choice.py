@@ -106,7 +106,8 @@ class EpisodeChoice:
 
     def _uncontrolled(self) -> str:
         """Return advice if the program writes to a store that the check cannot disturb."""
-        options, usage = self._options, self._baseline.usage
+        options = self._options
+        usage = self._baseline.usage
         for host, port in options.relayed.values():
             if relay_name(host, port) not in usage.stores:
                 return f"the program sent nothing through {{via:{host}:{port}}}"

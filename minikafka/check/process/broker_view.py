@@ -114,7 +114,8 @@ class BrokerView(RequestJournal):
         """Prepare for a new process of the program, which is to fetch these partitions."""
         self._unanswered.clear()
         self._resumed.clear()
-        self.subscribed, self.fetched = {}, {}
+        self.subscribed = {}
+        self.fetched = {}
         self.located, self.positions, self.received = set(), {}, Counter()
         for fault in self._watching:
             fault.remove()
@@ -159,7 +160,8 @@ class BrokerView(RequestJournal):
     ) -> None:
         """Add the steps that a request and its response show."""
         self._broker = f"broker {broker}"
-        usage, api = self._recorder.usage, header.api_key
+        usage = self._recorder.usage
+        api = header.api_key
         if self.connected_s is None:
             self.connected_s = self._recorder.now()
         name = optional(request, "client_software_name", None) or header.client_id or ""
@@ -336,7 +338,8 @@ class BrokerView(RequestJournal):
         A result that is equal to an unanswered one is its retry.
         """
         recorder = self._recorder
-        numbers, is_new = [], False
+        numbers = []
+        is_new = False
         for record in records:
             waiting = self._unanswered.get((topic, record.key, record.value))
             is_new |= not waiting

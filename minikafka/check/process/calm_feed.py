@@ -70,7 +70,9 @@ async def _commit_interval_s(run: ProgramRun) -> float | None:
     A single record is written directly after a commit. A timer then commits that record a whole
     interval later, at a time that has nothing to do with the work on the record.
     """
-    progress, results, clock = run.progress, run.results, run.clock
+    progress = run.progress
+    results = run.results
+    clock = run.clock
 
     def is_over() -> bool:
         return run.is_idle or run.has_given_up or progress.quiet_s > LONG_S
@@ -84,7 +86,8 @@ async def _commit_interval_s(run: ProgramRun) -> float | None:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
         return is_far(clock.at(commit_s), ((clock.at(a), clock.at(b)) for a, b in work))
 
-    interval_s, previous_s = None, await next_commit_s()
+    interval_s = None
+    previous_s = await next_commit_s()
     for _ in range(PROBES):
         if previous_s is None:
             break
@@ -119,11 +122,14 @@ async def _feed_singly(run: ProgramRun) -> None:
     The run gives up if the program takes too long for a result, or collects records for a batch.
     """
     assert run.plan.baseline is not None
-    results, now = run.results, run.recorder.now
+    results = run.results
+    now = run.recorder.now
     wait_s = SINGLE_S + run.plan.baseline.usage.step_s
     end_s = now() + run.context.timeout_s / 8  # the rest of the run needs time too
     while run.feed.left and now() < end_s:
-        known, version, began_s = set(results.counted), results.version, now()
+        known = set(results.counted)
+        version = results.version
+        began_s = now()
         await run.feed.write(1)
         while results.version == version and now() < began_s + wait_s:
             await run.sleep(0.005)

@@ -34,7 +34,8 @@ def first_offset(partition: int) -> int:
 
 async def move_log_start(cluster: AsyncCluster, topic: str, partition: int) -> None:
     """Write records up to the first offset of the input, and delete them as retention would."""
-    offset, leader = first_offset(partition), cluster.leader(topic, partition)
+    offset = first_offset(partition)
+    leader = cluster.leader(topic, partition)
     if not offset or leader is None:
         return
     # A compacted topic refuses both requests, because the records have no key.
@@ -137,7 +138,8 @@ class ProgramFeed:
         Raises:
             CheckImpossible: the brokers refuse them.
         """
-        topic, partition = records[0].topic, records[0].partition
+        topic = records[0].topic
+        partition = records[0].partition
         values = [
             Record(topic, partition, -1, each.timestamp_ms, each.key, each.value, each.headers)
             for each in records

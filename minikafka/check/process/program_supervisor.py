@@ -175,7 +175,8 @@ class ProgramSupervisor:
             await self.expire()
 
     def _has_ended(self, instance: _Instance) -> bool:
-        tree, now_s = instance.tree, self.clock.now()
+        tree = instance.tree
+        now_s = self.clock.now()
         if now_s > instance.find_at_s and self._view.located:
             self._find(instance)
         if tree.is_program_found and not tree.has_program_ended:
@@ -210,7 +211,8 @@ class ProgramSupervisor:
             while not all(map(self._has_ended, self._instances)):
                 await asyncio.sleep(POLL_S)
                 self._poll_clock()
-        instances, self._instances = self._instances, []
+        instances = self._instances
+        self._instances = []
         for each in instances:
             each.tree.family.kill()
         for each in instances:

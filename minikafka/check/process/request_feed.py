@@ -46,7 +46,8 @@ class RequestFeed(ProgramFeed):
 
     async def close(self) -> None:
         """Send no further request."""
-        sending, self._sending = self._sending, None
+        sending = self._sending
+        self._sending = None
         await end_tasks([sending] if sending else [])
 
     async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:

@@ -80,7 +80,8 @@ class RunProgress:
 
     def _inputs(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
-        recorder, baseline = self._recorder, self._baseline
+        recorder = self._recorder
+        baseline = self._baseline
         read = self._view.ever_located if baseline is None else set(baseline.usage.located)
         return {
             name: position
@@ -123,7 +124,8 @@ class RunProgress:
         return self._lacking[1:]
 
     def _compare(self) -> tuple[list[str], bool]:
-        baseline, results = self._baseline, self._results
+        baseline = self._baseline
+        results = self._results
         if baseline is None:
             inputs = self._recorder.inputs.values()
             topics = list(dict.fromkeys(each.topic for each in inputs if each.partition >= 0))
@@ -198,7 +200,8 @@ class RunProgress:
         baseline = self._baseline
         if baseline is None:
             return max(self._first_quiet_max_s(), 2 * self._results.step_s)
-        usage, step_s = baseline.usage, baseline.usage.step_s
+        usage = baseline.usage
+        step_s = baseline.usage.step_s
         lacking, is_same = self._compared()
         long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
         if not self.has_caught_up:

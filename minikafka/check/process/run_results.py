@@ -71,7 +71,8 @@ class RunResults:
     def poll(self) -> None:
         """Begin the next reading in the background if it is due; raise the error of the last one."""
         if self._reading is not None and self._reading.done():
-            reading, self._reading = self._reading, None
+            reading = self._reading
+            self._reading = None
             reading.result()
         quiet_pause_s = min(QUIET_PAUSE_MAX_S, (self.read_s - self._view.active_s) / 2)
         due_s = max(self._due_s, self.read_s + quiet_pause_s)
@@ -80,7 +81,8 @@ class RunResults:
 
     async def close(self) -> None:
         """End a reading in the background."""
-        reading, self._reading = self._reading, None
+        reading = self._reading
+        self._reading = None
         if reading is not None:
             reading.cancel()
             with suppress(asyncio.CancelledError, ValueError):
@@ -113,7 +115,8 @@ class RunResults:
             now_s = self._recorder.now()
             if self.delivered_s:
                 self.step_s = max(self.step_s, now_s - max(self._changed_s, self.delivered_s))
-            self._state, self._changed_s = state, now_s
+            self._state = state
+            self._changed_s = now_s
             self.version += 1
             self.changes.append((self.read_s, now_s))
             self._view.note_activity()

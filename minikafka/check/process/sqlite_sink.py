@@ -85,7 +85,8 @@ class SqliteSink(Sink):
         """
         has_passed = False
         for database in self._locked:
-            before, end_s = _version(database), time.monotonic() + WRITER_SLEEP_S
+            before = _version(database)
+            end_s = time.monotonic() + WRITER_SLEEP_S
             while _version(database) == before and time.monotonic() < end_s:
                 database.rollback()
                 time.sleep(0.0002)

@@ -53,9 +53,11 @@ def not_started(
     context: RunContext, supervisor: ProgramSupervisor, view: BrokerView
 ) -> CheckImpossible | None:
     """Return the error for a program that fetches no input yet, if its time is over."""
-    output, limit_s = supervisor.output(), context.start_timeout_s
+    output = supervisor.output()
+    limit_s = context.start_timeout_s
     waited_s = supervisor.clock.since(max(supervisor.started_s, view.active_s))
-    topics, slow = context.options.topics, "if it starts slowly, raise --start-timeout"
+    topics = context.options.topics
+    slow = "if it starts slowly, raise --start-timeout"
     others = [name for name in (*view.subscribed, *view.fetched) if name not in topics]
     is_connected = view.connected_s is not None
     # If the requests show a likely mistake, the user need not wait for the whole limit.

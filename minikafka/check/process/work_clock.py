@@ -47,7 +47,8 @@ class WorkClock:
         waits = self._waits_of(process_ids)
         growths = (wait_s - self._waits.get(thread, 0.0) for thread, wait_s in waits.items())
         stall_s = min(max([self._delay_s, *growths]), STALL_SHARE_MAX * interval_s)
-        self._waits, self._delay_s = waits, 0.0
+        self._waits = waits
+        self._delay_s = 0.0
         self._real_times.append(now_s)
         self._work_times.append(self._work_times[-1] + interval_s - stall_s)
 

@@ -73,7 +73,8 @@ class ApplicationCheck:
             self._baseline = baseline_of(options, list(given.topics), calm)
             self._setup["baseline"] = self._baseline
             self._run_seeds()
-            verdict, broken = self.verdict_so_far(), self._broken
+            verdict = self.verdict_so_far()
+            broken = self._broken
             if verdict is None or (not verdict.findings and (broken or not verdict.covered)):
                 raise CheckImpossible(next(iter(broken), "no fault took place: raise --runs"))
             if options.seed is not None:
@@ -111,7 +112,8 @@ class ApplicationCheck:
 
     def _input(self) -> CheckInput:
         options = self._options
-        sources, topics = input_sources(options), options.topics
+        sources = input_sources(options)
+        topics = options.topics
         if not topics and not (sources and all(each.topic for each in sources)):
             (names,) = self._run_without_faults("input_topics", [0], list[str])
             topics = dict.fromkeys(names, PARTITIONS)
@@ -125,7 +127,8 @@ class ApplicationCheck:
     def _run_seeds(self) -> None:
         """Store the faults and findings of each seed, or the reason why it has no verdict."""
         seeds = self._options.seeds
-        runs, broken = self._runs, self._broken
+        runs = self._runs
+        broken = self._broken
         causes: set[tuple[str, str]] = set()
         new_at = 0
         with closing(self._reports("run_application", seeds)) as reports:

@@ -63,7 +63,8 @@ class ApplicationFeed:
                 for record in records:
                     await self._send(producer, record)
                 return
-            draws, left = self._simulation.rng, list(records)
+            draws = self._simulation.rng
+            left = list(records)
             while left:
                 count = draws.randint(1, TRANSACTION_RECORDS_MAX)
                 await self._transact(producer, left[:count], abort=draws.random() < ABORTED)

@@ -85,7 +85,8 @@ class ApplicationProcess:
         except asyncio.CancelledError:
             how = ""
         except (Exception, SystemExit) as error:  # noqa: BLE001 - an application may raise anything
-            how, name = str(error), type(error).__name__
+            how = str(error)
+            name = type(error).__name__
             if name not in how:
                 how = f"{name}: {how}".rstrip(": ")
         tasks = self._host.incarnation.pending_tasks()

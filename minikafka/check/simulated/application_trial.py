@@ -155,7 +155,8 @@ def input_topics(
 ) -> Report:
     """Report the topics that the application's consumers subscribe to, as a JSON list."""
     _silence()
-    trial, found = _Trial(msgspec.convert(setup, TrialSetup), seed, (), {}), list[str]()
+    trial = _Trial(msgspec.convert(setup, TrialSetup), seed, (), {})
+    found = list[str]()
 
     async def scenario(simulation: Simulation) -> None:
         found.extend(await trial.input_topics(simulation))
@@ -168,7 +169,8 @@ def input_topics(
 
 def _host(simulation: Simulation, options: CheckOptions) -> Host:
     """Return the application's host, on which the address in its code leads to broker 1."""
-    host, network = simulation.host(short_name(options.application or "")), simulation.network
+    host = simulation.host(short_name(options.application or ""))
+    network = simulation.network
     name, port = options.fixed_address or _LOCAL
     broker, _, own_port = simulation.bootstrap_servers.partition(",")[0].rpartition(":")
     target = host if name in ("localhost", "127.0.0.1") else simulation.host(name)
@@ -188,7 +190,9 @@ def run_application(
     """
     _silence()
     given = msgspec.convert(setup, TrialSetup)
-    options, baseline, config = given.options, given.baseline, given.options.configs
+    options = given.options
+    baseline = given.baseline
+    config = given.options.configs
     outputs = list(options.output) if baseline is None else baseline.outputs
     may_fail = outputs and "power" in options.faults
     brokers_fail = Random(f"{seed}:brokers").random() < FAILING_BROKERS  # noqa: S311 - reproducible
@@ -296,13 +300,15 @@ class _Trial:
 
     def _add_line(self, fd: int, line: str) -> None:
         self._lines.append(line)
-        result, baseline = self._logs[fd].add(line), self._baseline
+        result = self._logs[fd].add(line)
+        baseline = self._baseline
         if result is not None and baseline is not None and result.place in baseline.places:
             self._recorder.send(result.place, result)
 
     async def run(self, simulation: Simulation) -> None:
         """Run the application until it has processed everything, or does nothing more."""
-        recorder, baseline = self._recorder, self._baseline
+        recorder = self._recorder
+        baseline = self._baseline
         host = await self._prepare(simulation)
         with self._calls.watched():
             program = self._program(simulation.bootstrap_servers)
@@ -351,7 +357,9 @@ class _Trial:
 
     async def _prepare(self, simulation: Simulation) -> Host:
         """Create the topics, the registry and the observers; return the application's host."""
-        recorder, options, baseline = self._recorder, self._setup.options, self._baseline
+        recorder = self._recorder
+        options = self._setup.options
+        baseline = self._baseline
         recorder.now = lambda: simulation.now
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants check the brokers, not the application
@@ -385,7 +393,8 @@ class _Trial:
         server = SchemaRegistryServer(simulation.cluster, host="registry", port=8081)
         await simulation.host("registry").spawn(server.start())
         simulation.network.forwarded[host.ip, 8081] = simulation.host("registry").ip, 8081
-        registry, given = RegistryClient(server.url), self._input
+        registry = RegistryClient(server.url)
+        given = self._input
         ids = await register_all(registry, given.schemas)
         self._decoder = ResultDecoder(registry)
         records, spare = (
@@ -432,7 +441,8 @@ class _Trial:
 
     async def _write_input(self, simulation: Simulation) -> list[tuple[str, AppResult]]:
         """Write the records; return the record after which each result appeared, if that is known."""
-        records, owners = self._input.records, list[tuple[str, AppResult]]()
+        records = self._input.records
+        owners = list[tuple[str, AppResult]]()
         if self._baseline is not None or not self._seed:
             await self._feed.write(records)
         else:
@@ -452,7 +462,8 @@ class _Trial:
         An application may collect records until it has enough for a batch. Copies show whether it
         ignores a record that it receives again.
         """
-        recorder, given = self._recorder, self._input
+        recorder = self._recorder
+        given = self._input
         results = await self._read()
         named = [record_names(given.topics, each.text) for each in results]
         if not (any(named) if self._baseline is None else self._baseline.compare == "ids"):
@@ -479,10 +490,13 @@ class _Trial:
 
     async def _finished(self, simulation: Simulation) -> None:
         """Wait until the application does nothing more, or ends at each start."""
-        steps, unfinished, read_at = self._recorder.steps, True, -1
+        steps = self._recorder.steps
+        unfinished = True
+        read_at = -1
         while self._baseline is not None or sum(s.kind == "stopped" for s in steps) < ENDS_MAX:
             if read_at != len(steps):
-                read_at, unfinished = len(steps), bool(await self._unfinished())
+                read_at = len(steps)
+                unfinished = bool(await self._unfinished())
             quiet_s = max(QUIET_S, TIMEOUT_FACTOR * self._calls.session_s)
             if not unfinished:
                 quiet_s = SETTLE_S
@@ -496,7 +510,9 @@ class _Trial:
 
     async def _unfinished(self) -> list[str]:
         """Return the records without their results or without a committed offset."""
-        recorder, baseline, results = self._recorder, self._baseline, await self._read()
+        recorder = self._recorder
+        baseline = self._baseline
+        results = await self._read()
         judged = [name for name in recorder.inputs if name not in recorder.aborted]
         if baseline is None:
             found = {n for each in results for n in record_names(self._input.topics, each.text)}

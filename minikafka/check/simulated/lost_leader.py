@@ -55,7 +55,8 @@ async def lose_last_replica(
     Args:
         acknowledged: waits until the leader has acknowledged a result.
     """
-    cluster, network = simulation.cluster, simulation.network
+    cluster = simulation.cluster
+    network = simulation.network
     number = cluster.leader(topic, 0)
     if number is None:
         return

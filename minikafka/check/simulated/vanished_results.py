@@ -81,7 +81,8 @@ def _loss(
     """Yield when the leader of a partition failed, and which broker followed it."""
     partition = TopicPartition(position.topic, position.partition)
     place = f"{position.topic}-{position.partition}"
-    leader, in_sync = None, 0
+    leader = None
+    in_sync = 0
     for step in cluster_steps:
         if step.partition == partition and step.kind in ("elected", "isr"):
             in_sync = len(step.isr)

@@ -60,7 +60,8 @@ class MetricsAdmin:
             "resource_name": name,
             "configs": [{"name": each, "value": text} for each, text in configs.items()],
         }
-        view, shape = self._view, {"resources": [resource], "validate_only": False}
+        view = self._view
+        shape = {"resources": [resource], "validate_only": False}
         await ask_controller(view, ApiKey.ALTER_CONFIGS, 2, shape, lambda got: got.responses)
         await until_applied(view, self._waits, lambda image: name in image.client_metrics)
 

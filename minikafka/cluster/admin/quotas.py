@@ -68,7 +68,8 @@ class QuotaAdmin:
                 for name, value in values.items()
             ],
         }
-        view, shape = self._view, {"entries": [entry], "validate_only": False}
+        view = self._view
+        shape = {"entries": [entry], "validate_only": False}
         await ask_controller(
             view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda got: got.entries
         )

@@ -40,7 +40,8 @@ _PROTOCOLS = {
 """The hint for the user if a broker closes the connection, by protocol."""
 _READ = ("bootstrap.servers", "security.protocol", "sasl.", "ssl.")
 _OAUTH = "OAUTHBEARER"
-_SUBJECT, _LIFETIME = "unsecuredLoginStringClaim_sub", "unsecuredLoginLifetimeSeconds"
+_SUBJECT = "unsecuredLoginStringClaim_sub"
+_LIFETIME = "unsecuredLoginLifetimeSeconds"
 
 
 class ClientSecurity:
@@ -65,7 +66,8 @@ class ClientSecurity:
             known = ", ".join(_PROTOCOLS)
             raise ConfigError(f"security.protocol must be one of {known}, not {protocol!r}")
         self.hint = _PROTOCOLS[protocol]
-        self._protocol, self.settings = protocol, settings
+        self._protocol = protocol
+        self.settings = settings
         self._context: ssl.SSLContext | None = None
         self._login: ClientLogin | None = None
         self._user: tuple[str, str] | None = None
@@ -96,7 +98,8 @@ class ClientSecurity:
 
         access = ClientAccess(servers, self._protocol)
         if self._context is not None:
-            trusted, own = self._pem_file("ssl.truststore"), self._pem_file("ssl.keystore")
+            trusted = self._pem_file("ssl.truststore")
+            own = self._pem_file("ssl.keystore")
             access = replace(access, ca_file=trusted, client_file=own)
         if self._login is not None:
             access = replace(access, mechanism=self._login.mechanism, user=self._user)
@@ -166,7 +169,8 @@ def _unsigned_login(module: LoginModule) -> ClientLogin:
             f"minikafka sends only unsigned tokens with {_OAUTH}: sasl.jaas.config must have "
             f'{_SUBJECT}="NAME", and may have {_LIFETIME}="SECONDS"'
         )
-    user, lifetime_ms = module.options[_SUBJECT], int(lifetime_s) * 1000
+    user = module.options[_SUBJECT]
+    lifetime_ms = int(lifetime_s) * 1000
     return ClientLogin(
         _OAUTH, lambda: oauth_tokens(unsecured_token(user, wall_ms() + lifetime_ms))
     )

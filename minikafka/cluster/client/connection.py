@@ -271,7 +271,8 @@ class ClientConnection:
             message = f"{self.name} has no SASL; set security.protocol={protocol}"
             raise KafkaError(answer.error_code, message)
         tokens = login.tokens()
-        token, lifetime_ms = next(tokens), 0
+        token = next(tokens)
+        lifetime_ms = 0
         try:
             while True:
                 answer = await self._send_shape(ApiKey.SASL_AUTHENTICATE, {"auth_bytes": token})

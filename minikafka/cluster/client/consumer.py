@@ -36,7 +36,8 @@ from minikafka.core.wire.fetch import FetchPartitionResponse
 _MAX_WAIT_MS = 500
 _FETCH_BYTES_MAX = 50 << 20
 _QUEUED_FETCHES_MAX = 16
-_EARLIEST, _LATEST = -2, -1
+_EARLIEST = -2
+_LATEST = -1
 _NO_TOPIC = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 

@@ -91,7 +91,8 @@ def parse_bootstrap_servers(text: str) -> list[tuple[str, int]]:
         # As Kafka's clients, ignore a protocol: PLAINTEXT://host:port.
         host, colon, port = item.rpartition("://")[2].rpartition(":")
         if not colon or port.endswith("]"):
-            host, port = item.rpartition("://")[2], "9092"
+            host = item.rpartition("://")[2]
+            port = "9092"
         if not host or not port.isdecimal() or not 0 < int(port) < 65_536:
             raise ValueError(f"an address must look like host:port, not {item!r}")
         bare = host.strip("[]")

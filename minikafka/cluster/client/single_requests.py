@@ -52,7 +52,8 @@ if TYPE_CHECKING:
 _PRODUCE_VERSION = 11
 _LIST_OFFSETS_VERSION = 7
 _INIT_PRODUCER_ID_VERSION = 4
-_EARLIEST, _LATEST = -2, -1
+_EARLIEST = -2
+_LATEST = -1
 _TIMEOUT_MS = 30_000
 _BATCH_BYTES = 16_384
 """`batch.size` of Kafka's producer."""
@@ -488,7 +489,8 @@ def _batches(records: Mapping[int, Outgoing]) -> Iterator[dict[int, Outgoing]]:
         size += sum(len(name) + len(value or b"") for name, value in record.headers)
         if batch and filled + size > _BATCH_BYTES:
             yield batch
-            batch, filled = {}, 0
+            batch = {}
+            filled = 0
         batch[position] = record
         filled += size
     yield batch

@@ -77,9 +77,14 @@ def _are_several(values: object) -> bool:
 
 
 def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
-    key, value, headers, timestamp_ms = None, given, for_all.headers, -1
+    key = None
+    value = given
+    headers = for_all.headers
+    timestamp_ms = -1
     if isinstance(given, Record):
-        key, value, timestamp_ms = given.key, given.value, given.timestamp_ms
+        key = given.key
+        value = given.value
+        timestamp_ms = given.timestamp_ms
         headers = _encoded_headers(given.headers) + headers
     elif isinstance(given, tuple) and hasattr(given, "_asdict") and len(given) != 2:
         value = given._asdict()

@@ -72,7 +72,8 @@ class Importer:
 
         hosting = cluster.hosting
         assert isinstance(hosting, LocalHosting)
-        config, now_ms = cluster.configs[cluster.ids[0]], hosting.clock.wall_ms()
+        config = cluster.configs[cluster.ids[0]]
+        now_ms = hosting.clock.wall_ms()
         factor = min(3, len(cluster.ids))
         if has_default_factor:
             factor = config.default_replication_factor

@@ -17,7 +17,9 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import Offset
 from minikafka.core.records.batch import MAGIC_POSITION, Batch, batch_size
 
-_LOG, _CLEANED, _SWAP = ".log", ".log.cleaned", ".log.swap"
+_LOG = ".log"
+_CLEANED = ".log.cleaned"
+_SWAP = ".log.swap"
 MAPPED_FROM_BYTES = 16 << 20
 """Larger files are mapped: the system keeps in memory only the parts that are in use."""
 
@@ -51,7 +53,8 @@ def segment_files(directory: Path) -> list[SegmentFile]:
         first = min(cleaned)
         swaps = {offset: path for offset, path in swaps.items() if offset < first}
     if swaps:
-        start, end = min(swaps), max(_end_offset(*each) for each in swaps.items())
+        start = min(swaps)
+        end = max(_end_offset(*each) for each in swaps.items())
         logs = {offset: path for offset, path in logs.items() if not start <= offset < end}
     return [SegmentFile(*each) for each in sorted({**logs, **swaps}.items())]
 
@@ -96,7 +99,8 @@ def _last_frame(content: memoryview) -> tuple[int, int]:
     start = end = 0
     with suppress(KafkaError):
         while end < len(content) and (size := batch_size(content, end)) is not None:
-            start, end = end, end + size
+            start = end
+            end = end + size
     return start, end
 
 

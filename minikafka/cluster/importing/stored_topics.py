@@ -30,7 +30,10 @@ from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.record_reader import RecordReader
 
 _FRAME_VERSION = 1
-_TOPIC, _PARTITION, _CONFIG, _REMOVED = 2, 3, 4, 9
+_TOPIC = 2
+_PARTITION = 3
+_CONFIG = 4
+_REMOVED = 9
 
 
 class StoredTopic(Struct):
@@ -120,14 +123,18 @@ def _decoded(payload: bytes) -> object:
     if payload[:1] != bytes((_FRAME_VERSION,)):
         return decode_record(payload)
     # The frame version, the type and the version of the record are varints below 128.
-    kind, reader = payload[1], RecordReader(payload[3:])
+    kind = payload[1]
+    reader = RecordReader(payload[3:])
     if kind == _TOPIC:
         return TopicCreated(reader.compact_string(), reader.uuid())
     if kind == _PARTITION:
-        number, topic_id = reader.int32(), reader.uuid()
+        number = reader.int32()
+        topic_id = reader.uuid()
         return PartitionCreated(topic_id, number, (), (), -1, 0, 0)
     if kind == _CONFIG:
-        resource_type, resource_name = reader.int8(), reader.compact_string()
-        name, value = reader.compact_string(), reader.compact_nullable()
+        resource_type = reader.int8()
+        resource_name = reader.compact_string()
+        name = reader.compact_string()
+        value = reader.compact_nullable()
         return ConfigChanged(resource_type, resource_name, name, value)
     return TopicRemoved(reader.uuid()) if kind == _REMOVED else None

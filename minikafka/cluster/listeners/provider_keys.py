@@ -55,7 +55,8 @@ class ProviderKeys:
     def __init__(
         self, url: str, configs: ListenerConfigs, broker: Callable[[], Broker]
     ) -> None:
-        self._url, self._broker = url, broker
+        self._url = url
+        self._broker = broker
         scheme = url.partition(":")[0].lower()
         if scheme not in ("file", "http", "https"):
             raise ConfigError(f"{KEY_SET} must begin with https:, http: or file:, not {url}")
@@ -113,7 +114,8 @@ class ProviderKeys:
         if data == self._data:
             return
         try:
-            self._check, self._data = signature_check(decoded_text(data)), data
+            self._check = signature_check(decoded_text(data))
+            self._data = data
         except ValueError as error:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
             raise ConfigError(f"{KEY_SET}={self._url}: {error}{hint}") from error

@@ -40,7 +40,8 @@ class ReservedPorts:
 
     def release(self) -> None:
         """Give up all ports."""
-        sockets, self._sockets = self._sockets, []
+        sockets = self._sockets
+        self._sockets = []
         for bound in sockets:
             bound.close()
 

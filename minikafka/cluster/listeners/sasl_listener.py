@@ -192,7 +192,8 @@ class SaslListener:
 
     def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
         """Pass on a frame, unless the client must authenticate first."""
-        session, broker = connection.session, self._broker()
+        session = connection.session
+        broker = self._broker()
         assert isinstance(session, SaslSession)
         now_ms = broker.clock.monotonic_ms()
         if not session.is_complete and len(frame) > self._configs().get_int(_SIZE_MAX):
@@ -201,7 +202,8 @@ class SaslListener:
         if session.takes_raw_tokens:
             self._on_token(bytes(frame), session, slot)
             return
-        key, version = int.from_bytes(frame[:2]), int.from_bytes(frame[2:4])
+        key = int.from_bytes(frame[:2])
+        version = int.from_bytes(frame[2:4])
         request = _REQUESTS.get(key, SaslRequest.OTHER)
         is_served = key in SERVED and version <= SERVED[key].max
         if session.admits(request, now_ms, is_served=is_served):
@@ -289,10 +291,8 @@ class SaslListener:
         if self._link_users and name in self._link_users and not is_token:
             from minikafka.core.metadata.scram_credentials import scram_credential
 
-            salt, password = (
-                self._chance.randbytes(_SALT_LENGTH),
-                self._link_users[name].encode(),
-            )
+            salt = self._chance.randbytes(_SALT_LENGTH)
+            password = self._link_users[name].encode()
             return ScramAccount(name, scram_credential(mechanism, password, salt))
         if is_token:
             from minikafka.core.metadata.delegation_tokens import token_account

@@ -50,10 +50,12 @@ class _BrokersOnly:
     """Passes on the requests of users who may act as a broker, and those of the login."""
 
     def __init__(self, broker: Callable[[], Broker], handler: FrameHandler) -> None:
-        self._broker, self._handler = broker, handler
+        self._broker = broker
+        self._handler = handler
 
     def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
-        session, authorizer = connection.session, self._broker().authorizer
+        session = connection.session
+        authorizer = self._broker().authorizer
         logs_in = isinstance(session, SaslSession) and not session.is_complete
         user = session.principal
         if (

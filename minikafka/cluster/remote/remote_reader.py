@@ -22,7 +22,8 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
-_EARLIEST, _LATEST = -2, -1
+_EARLIEST = -2
+_LATEST = -1
 _READ_UNCOMMITTED = ISOLATION_LEVELS["read_uncommitted"]
 _READ_COMMITTED = ISOLATION_LEVELS["read_committed"]
 

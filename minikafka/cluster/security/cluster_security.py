@@ -68,7 +68,8 @@ class ClusterSecurity:
         link: ClientListener | None = None,
         release: str = NEWEST_RELEASE,
     ) -> None:
-        self._given, self._certificates = given, certificates
+        self._given = given
+        self._certificates = certificates
         self._made: RunCertificates | None = None
         self._plan = LoginPlan(given, users)
         self.link = link

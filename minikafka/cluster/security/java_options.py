@@ -47,7 +47,9 @@ def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
 def _system_properties(environment: Mapping[str, str]) -> dict[str, str]:
     words = shlex.shlex(environment.get("KAFKA_OPTS", ""), posix=True)
     # A backslash is a part of paths on Windows.
-    words.whitespace_split, words.commenters, words.escape = True, "", ""
+    words.whitespace_split = True
+    words.commenters = ""
+    words.escape = ""
     try:
         pairs = [word[2:].partition("=") for word in words if word.startswith("-D")]
     except ValueError as error:

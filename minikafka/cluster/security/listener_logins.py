@@ -31,7 +31,8 @@ from minikafka.core.security.sasl.scram_exchange import SCRAM_MECHANISMS
 DEFAULT_USERS: Mapping[str, str] = {"app": "secret"}
 """The users of a cluster with SASL that names none, with their passwords."""
 
-_JAAS, _ENABLED = "sasl.jaas.config", "sasl.enabled.mechanisms"
+_JAAS = "sasl.jaas.config"
+_ENABLED = "sasl.enabled.mechanisms"
 _OAUTH = "OAUTHBEARER"
 _SECTION = "KafkaServer"
 _NAMES_A_USER = re.compile(r"""[\s"'/](user_|username["']?\s*=)""")

@@ -49,7 +49,8 @@ class RunCertificates:
         self._brokers: dict[frozenset[str], Path] = {}
         self.ca_file = folder / "ca.pem"
         self.client_file = folder / "client.pem"
-        secret, now_s = folder / _SECRET, wall_ms() / 1000
+        secret = folder / _SECRET
+        now_s = wall_ms() / 1000
         if secret.exists():
             self._authority = CertificateAuthority(now_s, secret.read_bytes())
             return

@@ -16,7 +16,8 @@ from minikafka.core.base.config_unused import missing_part
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 
 _PREFIX = "listener.name."
-_KEY_SET, _JAAS = "sasl.oauthbearer.jwks.endpoint.url", "sasl.jaas.config"
+_KEY_SET = "sasl.oauthbearer.jwks.endpoint.url"
+_JAAS = "sasl.jaas.config"
 _CLIENT_AUTH = "ssl.client.auth"
 _SECURITY = "org.apache.kafka.common.security."
 _OAUTH = _SECURITY + "oauthbearer."

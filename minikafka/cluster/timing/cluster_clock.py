@@ -198,7 +198,8 @@ def _is_settled(broker: Broker) -> bool:
     if any(each.coordinator.is_ending for each in broker.transactions.all()):
         return False
     for partition in broker.replicas:
-        leader, log = partition.leader, partition.log
+        leader = partition.leader
+        log = partition.log
         if leader is None:
             continue
         if log.high_watermark != log.log_end_offset:

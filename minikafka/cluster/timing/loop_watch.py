@@ -77,7 +77,8 @@ class LoopWatch:
             if self._closed.block(pause_s):
                 return
             if self._is_answered:
-                self._is_answered, seconds_at = False, {}
+                self._is_answered = False
+                seconds_at = {}
                 with suppress(RuntimeError):  # the loop is closed
                     self._loop.call_soon_threadsafe(self._answer)
             elif place := self._blocking_line():
@@ -108,7 +109,8 @@ def _caller(frame: FrameType | None) -> str | None:
     """Return the innermost line of the application, or None if the application does not block."""
     while frame is not None:
         # A frame of another thread may have ended, and Python 3.11 then shows no globals.
-        module, code = str((frame.f_globals or {}).get("__name__")), frame.f_code
+        module = str((frame.f_globals or {}).get("__name__"))
+        code = frame.f_code
         if module in _LOOP_MODULES:
             return None
         package = module.partition(".")[0]

@@ -79,7 +79,8 @@ class ObservedCluster:
             return False
         if group.kind == "streams":
             return True  # a task pauses its partitions while it restores its state
-        nodes, image = self._view.nodes, self._view.image()
+        nodes = self._view.nodes
+        image = self._view.image()
         times = defaultdict(list)
         for node in nodes.values():
             for client_id, partition, at_ms in node.broker.clients.fetches(image):

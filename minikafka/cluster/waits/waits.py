@@ -79,7 +79,8 @@ class Waits:
         Internal topics are included if they have a problem, and so is a call that has blocked
         the brokers' event loop. Failed waits show this text.
         """
-        state, watch = self._observed.summary(self._overview()), self._brokers.watch
+        state = self._observed.summary(self._overview())
+        watch = self._brokers.watch
         blocked = None if watch is None else watch.blocked()
         return state if blocked is None else f"{blocked}\n{state}"
 
@@ -122,7 +123,8 @@ class Waits:
         Raises:
             TimeoutError: the group did not become stable with these members.
         """
-        now, observed = self._brokers.hosting.time.time, self._observed
+        now = self._brokers.hosting.time.time
+        observed = self._observed
         deadline = now() + self.seconds(timeout)
         unstable = group_has_members(observed, name, members)
         await self._wait_for(unstable, timeout, _GROUP_REST_S)

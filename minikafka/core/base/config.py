@@ -38,10 +38,14 @@ from minikafka.core.base.config_topics import (
     topic_keys,
 )
 
-_JITTER, _CLEANERS = "log.roll.jitter.ms", "log.cleaner.threads"
-_BUFFER, _CORDONED = "log.cleaner.dedupe.buffer.size", "cordoned.log.dirs"
-_PER_ADDRESS, _OF_ADDRESSES = "max.connections.per.ip", "max.connections.per.ip.overrides"
-_QUEUED, _REQUEST = "queued.max.request.bytes", "socket.request.max.bytes"
+_JITTER = "log.roll.jitter.ms"
+_CLEANERS = "log.cleaner.threads"
+_BUFFER = "log.cleaner.dedupe.buffer.size"
+_CORDONED = "cordoned.log.dirs"
+_PER_ADDRESS = "max.connections.per.ip"
+_OF_ADDRESSES = "max.connections.per.ip.overrides"
+_QUEUED = "queued.max.request.bytes"
+_REQUEST = "socket.request.max.bytes"
 _MIB = 1024 * 1024
 _INTERVALS = tuple(
     tuple(f"group.{kind}.{bound}assignment.interval.ms" for bound in ("min.", "", "max."))
@@ -434,7 +438,8 @@ class LogConfig(Struct, frozen=True):
         keys = topic_keys(broker.release)
         values: dict[str, Any] = {}
         for name, newest in TOPIC_KEYS.items():
-            given, key = overrides.get(name), keys.get(name, newest)
+            given = overrides.get(name)
+            key = keys.get(name, newest)
             values[key.attribute] = key.parse(
                 broker.topic_default(name) if given is None else given
             )

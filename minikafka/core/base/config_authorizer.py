@@ -12,7 +12,8 @@ from msgspec import Struct
 from minikafka.core.base.config_keys import ConfigError
 
 _CLASS = "authorizer.class.name"
-_SUPER_USERS, _ALLOW = "super.users", "allow.everyone.if.no.acl.found"
+_SUPER_USERS = "super.users"
+_ALLOW = "allow.everyone.if.no.acl.found"
 _BUILDER = "principal.builder.class"
 _STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 _WITH_ZOOKEEPER = "kafka.security.authorizer.AclAuthorizer"

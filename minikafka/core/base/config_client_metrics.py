@@ -19,7 +19,8 @@ match LIST "" C unique
 CLIENT_METRICS_KEYS = read_table(_TABLE)
 """All configs of a subscription by name."""
 
-_INTERVAL, _MATCH = "interval.ms", "match"
+_INTERVAL = "interval.ms"
+_MATCH = "match"
 _INTERVAL_MS = range(100, 3_600_001)
 _ATTRIBUTES = (
     "client_instance_id",

@@ -52,7 +52,8 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
 def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
     """Check that a number of threads at most doubles and at most halves."""
     for name in _POOLS:
-        before, after = old.get_int(name), new.get_int(name)
+        before = old.get_int(name)
+        after = new.get_int(name)
         problem = (
             f"Dynamic thread count update validation failed for {name}={after}, value should"
         )
@@ -62,7 +63,8 @@ def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
             raise ConfigError(
                 f"{problem} not be greater than double the current value {before}"
             )
-    before, after = old.get_int(_CLEANERS), new.get_int(_CLEANERS)
+    before = old.get_int(_CLEANERS)
+    after = new.get_int(_CLEANERS)
     if after < before // 2:
         raise ConfigError(
             f"Log cleaner threads cannot be reduced to less than half the current value {before}"

@@ -149,7 +149,8 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
             f"assignors are: [{', '.join(assignors)}]."
         )
     for kind in ("consumer", "share", "streams"):
-        session, interval = f"{kind}.session.timeout.ms", f"{kind}.heartbeat.interval.ms"
+        session = f"{kind}.session.timeout.ms"
+        interval = f"{kind}.heartbeat.interval.ms"
         if session in given or interval in given:
             times = [
                 _int(given.get(name, broker.value(f"group.{name}")))

@@ -17,8 +17,10 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_keys import ConfigError
 
-_LISTENERS, _ADVERTISED = "listeners", "advertised.listeners"
-_PROTOCOLS, _CONTROLLERS = "listener.security.protocol.map", "controller.listener.names"
+_LISTENERS = "listeners"
+_ADVERTISED = "advertised.listeners"
+_PROTOCOLS = "listener.security.protocol.map"
+_CONTROLLERS = "controller.listener.names"
 _INTER_BROKER, _INTER_BROKER_PROTOCOL = LISTENER_CONFIGS[2:]
 _SECURITY_PROTOCOLS = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
 _URI = re.compile(r"(.*)://\[?([0-9a-zA-Z\-%._:]*)\]?:(-?[0-9]+)")
@@ -50,7 +52,8 @@ def client_listeners(
         return ()
     listeners = _listeners(given)
     names = [each.name for each in listeners]
-    roles, for_controllers = _items(given, "process.roles"), _items(given, _CONTROLLERS)
+    roles = _items(given, "process.roles")
+    for_controllers = _items(given, _CONTROLLERS)
     if _LISTENERS in given:
         _check_roles(roles, names, for_controllers)
     for_brokers = _inter_broker_name(given)
@@ -121,7 +124,8 @@ def has_secured_listener(given: Mapping[str, str]) -> bool:
     Raises:
         ConfigError: `listener.security.protocol.map` is malformed.
     """
-    protocols, for_controllers = _protocols(given), _items(given, _CONTROLLERS)
+    protocols = _protocols(given)
+    for_controllers = _items(given, _CONTROLLERS)
     names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
     return _LISTENERS in given and any(
         protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
@@ -188,13 +192,15 @@ def _inter_broker_name(given: Mapping[str, str]) -> str:
 
 
 def _endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
-    text, protocols = _text(given, config), _protocols(given)
+    text = _text(given, config)
+    protocols = _protocols(given)
     found = []
     for item in _items(given, config):
         parts = _URI.fullmatch(item)
         reason = f"Unable to parse {item} to a broker endpoint"
         if parts is not None:
-            name, port = parts[1].upper(), int(parts[3])
+            name = parts[1].upper()
+            port = int(parts[3])
             reason = f"No security protocol defined for listener {name}"
             if name in protocols and 0 <= port <= _PORT_MAX:
                 found.append(_Endpoint(name, protocols[name], parts[2], port))

@@ -273,7 +273,8 @@ def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> 
 def _check_member(
     consumers: ConsumerGroup | None, streams: StreamsGroup | None, command: CommitOffsets
 ) -> None:
-    member_id, epoch = command.member_id, command.generation_id
+    member_id = command.member_id
+    epoch = command.generation_id
     speaks = command.speaks_epochs or command.producer is not None
     if consumers is not None:
         consumers.check_commit(member_id, epoch, command.offsets, speaks_epochs=speaks)
@@ -364,7 +365,8 @@ def expired_offsets(
     has another one for its partition.
     """
     group_id = group.group_id
-    mine, unstable = offsets.of_group(group_id), offsets.unstable(group_id)
+    mine = offsets.of_group(group_id)
+    unstable = offsets.unstable(group_id)
     if not mine:
         return (), not unstable
     if not _may_expire(group):

@@ -219,7 +219,8 @@ class GroupCoordinator:
     def unload(self, error: ErrorCode) -> None:
         """Stop. Waiting requests get `error`, and the clients look for the new coordinator."""
         self._table.timers.clear()
-        groups, self._table.groups = self._table.groups, {}
+        groups = self._table.groups
+        self._table.groups = {}
         self._table.consumers.clear()
         self._table.shares.clear()
         self._table.streams.clear()

@@ -72,7 +72,8 @@ def upgrade(
         raise _stays(classic, "the group size exceeds the consumer group maximum size.")
     taken: set[tuple[TopicId, int]] = set()
     members = [_member(classic, each, table.topics, taken) for each in classic.members.values()]
-    group_id, epoch = classic.group_id, classic.generation_id
+    group_id = classic.group_id
+    epoch = classic.generation_id
     names = [name for member in members for name in member.topic_names]
     written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
     stored = StoredEpoch(epoch, group_hash(table.topics, dict.fromkeys(names)))

@@ -104,7 +104,8 @@ class Program:
     def _reached(self, begin: Iterable[int], text: str, position: int) -> list[int]:
         """Return the steps that read a character or end, and are reached without reading."""
         seen = bytearray(len(self._steps))
-        waiting, found = list(begin), []
+        waiting = list(begin)
+        found = []
         while waiting:
             number = waiting.pop()
             if seen[number]:
@@ -137,7 +138,9 @@ def folded(mask: int) -> int:
     return mask | (mask & _UPPER) << 32 | (mask & _LOWER) >> 32
 
 
-_DIGIT, _UPPER, _LOWER = mask_of(48, 57), mask_of(65, 90), mask_of(97, 122)
+_DIGIT = mask_of(48, 57)
+_UPPER = mask_of(65, 90)
+_LOWER = mask_of(97, 122)
 _ALPHA = _UPPER | _LOWER
 _WORD = _ALPHA | _DIGIT | _of("_")
 PERL: Mapping[str, int] = MappingProxyType({"d": _DIGIT, "s": _of("\t\n\f\r "), "w": _WORD})
@@ -236,7 +239,8 @@ class CharacterReader:
         found = self._text.find(end, self._at)
         if found < 0:
             return None
-        text, self._at = self._text[self._at : found], found + len(end)
+        text = self._text[self._at : found]
+        self._at = found + len(end)
         return text
 
     def _escaped_class(self) -> int | None:
@@ -256,7 +260,8 @@ class CharacterReader:
         if name is None:
             raise RegexError(INVALID_RANGE)
         if name.startswith("^"):
-            name, negated = name[1:], not negated
+            name = name[1:]
+            negated = not negated
         mask = unicode_class(name)
         if mask is None:
             raise RegexError(INVALID_RANGE)
@@ -302,7 +307,8 @@ class CharacterReader:
     def _class(self, *, folds: bool) -> int:
         """Read a class after its opening bracket. If `folds`, it ignores case."""
         negated = self._skip("^")
-        mask, first = 0, True
+        mask = 0
+        first = True
         while first or self._next() != "]":
             first = False
             if not self.more():
@@ -478,7 +484,8 @@ class _Parser(CharacterReader):
         self._depth += 1
         if self._depth > _NEST_MAX:
             raise RegexError(TOO_DEEP)
-        outer, self._flags = self._flags, flags
+        outer = self._flags
+        self._flags = flags
         parts: list[Part] = []
         sequence: list[Part] = []
         while self.more() and self._next() != ")":
@@ -497,7 +504,8 @@ class _Parser(CharacterReader):
         if self._skip(r"\Q"):
             literal = self._until(r"\E")
             if literal is None:
-                literal, self._at = self._text[self._at :], len(self._text)
+                literal = self._text[self._at :]
+                self._at = len(self._text)
             sequence += [self._char(mask_of(ord(char))) for char in literal]
             if not literal:
                 return
@@ -609,14 +617,17 @@ class _Parser(CharacterReader):
 
     def _group_flags(self) -> _Flags | None:
         """Read flags. Return those of a group, or None if they hold for the rest of the text."""
-        flags, value, any_since = self._flags, True, False
+        flags = self._flags
+        value = True
+        any_since = False
         while self.more():
             char = self._take()
             if char in "imsU":
                 flags = _with_flag(flags, char, value)
                 any_since = True
             elif char == "-" and value:
-                value, any_since = False, False
+                value = False
+                any_since = False
             elif char in ":)" and (value or any_since):
                 if char == ":":
                     return flags

@@ -285,7 +285,8 @@ class PartitionLog(RepairableLog):
             return False
         if offset > self.log_end_offset:
             raise BrokerBug(f"{self}: high watermark {offset} beyond the log end")
-        old, self.high_watermark = self.high_watermark, offset
+        old = self.high_watermark
+        self.high_watermark = offset
         if self.producers.transactions.unreplicated:
             self.producers.transactions.on_high_watermark(offset)
         if self._observer is not None:

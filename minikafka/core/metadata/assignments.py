@@ -78,7 +78,8 @@ def maybe_complete_reassignment(
         left = tuple(each for each in isr if each not in wanted.removing)
         awaited = targets if len(wanted.adding) < len(wanted.removing) else wanted.adding
         if targets and left and all(replica in left for replica in awaited):
-            wanted, isr = Assignment(targets), left
+            wanted = Assignment(targets)
+            isr = left
     target = replace(
         partition, replicas=wanted.replicas, adding=wanted.adding, removing=wanted.removing
     )

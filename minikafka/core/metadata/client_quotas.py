@@ -19,7 +19,9 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.metadata.metadata_records import ClientQuotaChanged, MetadataRecord
 
-MATCH_EXACT, MATCH_DEFAULT, MATCH_SPECIFIED = 0, 1, 2
+MATCH_EXACT = 0
+MATCH_DEFAULT = 1
+MATCH_SPECIFIED = 2
 
 NamedEntity = tuple[tuple[str, str | None], ...]
 """An entity as in requests: pairs of type and name. The name None is the default entity."""
@@ -215,7 +217,8 @@ def describe_client_quotas(
 
 
 def _check_filter(given: QuotaFilter, earlier: Mapping[str, str | None]) -> None:
-    kind, match = given.entity_type, given.match
+    kind = given.entity_type
+    match = given.match
     if not kind:
         raise invalid_request("Invalid empty entity type.")
     if kind in earlier:

@@ -129,7 +129,8 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
     sources = _Sources(image)
     entries = []
     for config, key in GROUP_KEYS.items():
-        given, synonym = overrides.get(config), GROUP_SYNONYMS.get(config)
+        given = overrides.get(config)
+        synonym = GROUP_SYNONYMS.get(config)
         if key.internal and given is None and synonym not in broker.explicit:
             continue
         value = _shown(key, group_default(broker, config) if given is None else given)

@@ -192,7 +192,8 @@ class ImageBuilder:
         return topic
 
     def _on_topic_created(self, record: TopicCreated) -> None:
-        topics, names = self._topic_map(), self._name_map()
+        topics = self._topic_map()
+        names = self._name_map()
         if record.topic in topics or record.topic_id in names:
             raise BrokerBug(f"topic {record.topic} ({record.topic_id}) already exists")
         # Reserves the name; `finish` adds the partitions.
@@ -290,7 +291,8 @@ class ImageBuilder:
     def _on_acl(self, record: AclCreated | AclRemoved) -> None:
         from minikafka.core.security.acl import Acl
 
-        acl, present = Acl(*astuple(record)), type(record) is AclCreated
+        acl = Acl(*astuple(record))
+        present = type(record) is AclCreated
         before = self.acls is not None and acl in self.acls
         if self._acls_changed.get(acl, before) == present:
             raise BrokerBug(f"{acl} {'already exists' if present else 'does not exist'}")

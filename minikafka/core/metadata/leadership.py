@@ -176,7 +176,9 @@ def change_partition(
     )
     recovering = partition.recovering if recovering is None else recovering
     if was_unclean:
-        isr, elr, recovering = (leader,), (), True
+        isr = (leader,)
+        elr = ()
+        recovering = True
     elif leader in elr:
         isr = (leader,)
         # DIVERGENCE(elr-after-election): if one in-sync replica is enough, clear the ELR.
@@ -187,7 +189,9 @@ def change_partition(
         )
     last_known = last_known_leader(target, isr, leader)
     if min_isr is None:
-        isr, elr, last_known = isr or target.isr, (), ()
+        isr = isr or target.isr
+        elr = ()
+        last_known = ()
     state = _State(leader, isr, elr, recovering, last_known)
     return _changed(topic_id, number, partition, target, state)
 

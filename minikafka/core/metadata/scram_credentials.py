@@ -24,7 +24,8 @@ from minikafka.core.metadata.metadata_records import (
     ScramCredentialSet,
 )
 
-ITERATIONS_MIN, ITERATIONS_MAX = 4096, 16_384
+ITERATIONS_MIN = 4096
+ITERATIONS_MAX = 16_384
 _HASHES: Mapping[int, str] = MappingProxyType({1: "sha256", 2: "sha512"})
 """The hash functions by Kafka's numbers of mechanisms."""
 
@@ -91,7 +92,8 @@ def alter_scram_credentials(
 
 def _change(image: MetadataImage, wanted: ScramDeletion | ScramUpsertion) -> MetadataRecord:
     """Return the record of one change; raise KafkaError if it is invalid."""
-    user, mechanism = wanted.user, wanted.mechanism
+    user = wanted.user
+    mechanism = wanted.mechanism
     if not user:
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty")
     if mechanism not in _HASHES:

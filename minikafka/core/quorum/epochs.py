@@ -177,7 +177,8 @@ class EpochKeeper:
 
     def take_effects(self) -> list[Effect]:
         """Return the effects since the last call, and clear them."""
-        effects, self._effects = self._effects, []
+        effects = self._effects
+        self._effects = []
         return effects
 
     def _on_leader(self, leader_id: BrokerId, epoch: int, now_ms: int) -> None:

@@ -177,7 +177,8 @@ class Leadership:
         A new voter keeps the progress that it had as an observer. A removed voter starts
         without any.
         """
-        former, self._voters = self._voters, voters
+        former = self._voters
+        self._voters = voters
         for voter in former:
             if not voters.holds(voter.voter_id, voter.directory_id):
                 self.fetchers.pop(voter.voter_id, None)

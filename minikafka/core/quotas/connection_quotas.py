@@ -167,7 +167,8 @@ class ConnectionQuotas:
         self, acceptor: _Acceptor, client: _Client, limits: ConnectionLimits, now_ms: int
     ) -> ConnectionVerdict:
         """Admit a connection if the limits of its address allow it."""
-        number, address = client.number, client.address
+        number = client.number
+        address = client.address
         rate_max = limits.address_rates.get(address, limits.address_rates.get(""))
         if rate_max is not None:
             rate = self._rates.get(address, now_ms)

@@ -66,7 +66,8 @@ def _messages(data: memoryview) -> Iterator[_Message]:
     position = 0
     while position + _PREFIX.size <= len(data):
         _, size, crc = _PREFIX.unpack_from(data, position)
-        start, end = position + _PREFIX.size, position + _PREFIX.size - _CRC_BYTES + size
+        start = position + _PREFIX.size
+        end = position + _PREFIX.size - _CRC_BYTES + size
         if end > len(data):
             return
         if crc32(data[start:end]) != crc:

@@ -90,7 +90,8 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
     """
     # Indexing and slicing is much faster with bytes than with a view.
     data = bytes(decompressed_body(batch))
-    base_offset, base_timestamp_ms = batch.base_offset, batch.base_timestamp_ms
+    base_offset = batch.base_offset
+    base_timestamp_ms = batch.base_timestamp_ms
     records: list[DecodedRecord] = []
     position = 0
     try:
@@ -115,7 +116,8 @@ def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
         KafkaError: as `decode_records`.
     """
     data = bytes(decompressed_body(batch))
-    bases, position = (batch.base_offset, batch.base_timestamp_ms), 0
+    bases = (batch.base_offset, batch.base_timestamp_ms)
+    position = 0
     try:
         for done in range(0, _plausible_count(batch.record_count, data), size):
             records = []
@@ -195,15 +197,18 @@ def _decode_record(
     position += 1  # attributes of a record: unused so far
     # Most of the six numbers have one byte, so avoid a function call for each.
     if (byte := data[position]) < _MORE:
-        timestamp_delta, position = _ONE_BYTE[byte], position + 1
+        timestamp_delta = _ONE_BYTE[byte]
+        position = position + 1
     else:
         timestamp_delta, position = _varint(data, position)
     if (byte := data[position]) < _MORE:
-        offset_delta, position = _ONE_BYTE[byte], position + 1
+        offset_delta = _ONE_BYTE[byte]
+        position = position + 1
     else:
         offset_delta, position = _varint(data, position)
     if data[position] == _NULL:
-        key, position = None, position + 1
+        key = None
+        position = position + 1
     else:
         key, position = _nullable(data, position)
     value, position = _nullable(data, position)
@@ -244,7 +249,8 @@ def _plausible_count(count: int, data: bytes) -> int:
 def _nullable(data: bytes, position: int) -> tuple[bytes | None, int]:
     """Return bytes after their length, None for length -1, and the next position."""
     if (byte := data[position]) < _MORE:
-        length, position = _ONE_BYTE[byte], position + 1
+        length = _ONE_BYTE[byte]
+        position = position + 1
     else:
         length, position = _varint(data, position)
     if length < 0:

@@ -17,7 +17,8 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 
-_ABORT, _COMMIT = 0, 1
+_ABORT = 0
+_COMMIT = 1
 _KEY = struct.Struct(">hh")  # version, type
 _VALUE = struct.Struct(">hi")  # version, coordinator epoch
 _VERSION = 0
@@ -42,7 +43,8 @@ def decode_marker(batch: Batch) -> EndTransactionMarker | None:
     records = decode_records(batch) if batch.record_count else ()
     if not records:
         return None
-    key, value = records[0].key or b"", records[0].value or b""
+    key = records[0].key or b""
+    value = records[0].value or b""
     if len(key) < _KEY.size:
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, f"control record of {batch!r} has no type")
     _, kind = _KEY.unpack_from(key)

@@ -108,7 +108,8 @@ def validate_produced(
             Kafka would find the error while it appends.
     """
     batch = _sent_batch(records, api_version, max_message_bytes)
-    attributes, count = batch.attributes, batch.record_count
+    attributes = batch.attributes
+    count = batch.record_count
     codec = attributes & CODEC_MASK
     if (
         count <= 0

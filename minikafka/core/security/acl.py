@@ -81,7 +81,8 @@ class AclFilter(NamedTuple):
         )
 
     def _matches_name(self, acl: Acl) -> bool:
-        pattern, name = self.pattern_type, self.resource_name
+        pattern = self.pattern_type
+        name = self.resource_name
         if pattern not in (PatternType.ANY, PatternType.MATCH, acl.pattern_type):
             return False
         if name is None or name == acl.resource_name:

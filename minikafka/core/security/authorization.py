@@ -50,7 +50,8 @@ class ResourceType(IntEnum):
     USER = 7
 
 
-_O, _T = Operation, ResourceType
+_O = Operation
+_T = ResourceType
 
 SUPPORTED_OPERATIONS: Mapping[ResourceType, tuple[Operation, ...]] = MappingProxyType(
     {

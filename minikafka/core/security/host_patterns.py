@@ -18,7 +18,8 @@ if TYPE_CHECKING:
 _CACHED_COUNT = 1024
 _RANGE_4 = re.compile(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})/(\d{1,2})", re.ASCII)
 _ADDRESS_4 = re.compile(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})", re.ASCII)
-_BITS_4, _BITS_6 = 32, 128
+_BITS_4 = 32
+_BITS_6 = 128
 
 
 def host_matches(host: str, pattern: str) -> bool:

@@ -84,7 +84,8 @@ class StandardAuthorizer:
         # As in Kafka, first try an arbitrary name: one allowed resource is enough.
         if self.allows(principal, host, operation, resource_type, "hardcode"):
             return True
-        users, host = (str(principal), EVERYONE), java_address(host)
+        users = (str(principal), EVERYONE)
+        host = java_address(host)
         allowed: dict[Acl, None] = {}
         denied: set[tuple[int, str]] = set()
         for acl in self._acls().of_type(resource_type):
@@ -118,7 +119,8 @@ def configured_authorizer(
 
 def _is_dominated(acl: Acl, denied: set[tuple[int, str]]) -> bool:
     """Return True if denials cover everything that an ACL allows."""
-    name, pattern_type = acl.resource_name, acl.pattern_type
+    name = acl.resource_name
+    pattern_type = acl.pattern_type
     if pattern_type == PatternType.LITERAL:
         if name == WILDCARD:
             return False

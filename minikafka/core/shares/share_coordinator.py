@@ -185,7 +185,8 @@ class ShareCoordinator:
         self, share: StoredShare, command: WriteShare, now: Moment, leader_epoch: LeaderEpoch
     ) -> ShareRecord:
         """Return an update, or a snapshot if one is due."""
-        key, count = command.key, command.complete_count
+        key = command.key
+        count = command.complete_count
         start = max(command.start_offset, share.start_offset)
         if command.start_offset == share.start_offset:
             count = max(count, share.complete_count)

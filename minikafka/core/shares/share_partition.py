@@ -121,7 +121,8 @@ class SharePartition:
         self._lock_count = 0
         self._dead: list[DeadRecords] = []
         for each in batches:
-            state, count = RecordState(each.state), each.delivery_count
+            state = RecordState(each.state)
+            count = each.delivery_count
             lot = Lot(each.first, each.last)
             stored = RecordRange(each.first, each.last, state, count, lot=lot)
             self._flight.insert(stored)
@@ -354,7 +355,8 @@ class SharePartition:
     def settle(self, transition: Transition, *, ok: bool) -> None:
         """End a transition: make it final if it was persisted, or else undo it."""
         for each, reason in zip(transition.slices, transition.reasons, strict=True):
-            before, each.before = each.before, None
+            before = each.before
+            each.before = None
             assert before is not None, "a transition is settled only once"
             if not ok:
                 each.become(*before)
@@ -374,7 +376,8 @@ class SharePartition:
 
     def take_dead(self) -> list[DeadRecords]:
         """Return the records to write to the dead-letter topic; each is returned once."""
-        dead, self._dead = self._dead, []
+        dead = self._dead
+        self._dead = []
         return dead
 
     def bury(self, dead: DeadRecords) -> list[StateBatch]:

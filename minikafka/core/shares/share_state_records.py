@@ -30,7 +30,8 @@ from minikafka.core.wire.field_codecs import (
 from minikafka.core.wire.primitives import INT16, INT32, FrameError, legacy_string
 from minikafka.core.wire.record_reader import RecordReader
 
-_SNAPSHOT, _UPDATE = 0, 1
+_SNAPSHOT = 0
+_UPDATE = 1
 _VERSION = INT16.pack(0)
 
 

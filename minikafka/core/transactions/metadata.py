@@ -136,7 +136,8 @@ class TransactionMetadata(Struct, frozen=True):
                     raise KafkaError(ErrorCode.PRODUCER_FENCED)
                 # A retry, because the response was lost. Another producer would have reset
                 # `last_producer_epoch` to -1.
-                epoch, last = self.producer_epoch, self.last_producer_epoch
+                epoch = self.producer_epoch
+                last = self.last_producer_epoch
         return self._initialized(self.producer_id, epoch, last, timeout_ms, timestamp_ms)
 
     def rotated(
@@ -190,7 +191,8 @@ class TransactionMetadata(Struct, frozen=True):
             next_producer_id: for the next transaction, if the epochs are exhausted; otherwise
                 -1.
         """
-        epoch, last = self.producer_epoch, self.last_producer_epoch
+        epoch = self.producer_epoch
+        last = self.last_producer_epoch
         if version >= V2:
             epoch, last = min(epoch + 1, EPOCH_MAX), epoch
         never_began = self.state in ENDED

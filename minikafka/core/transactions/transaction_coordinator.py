@@ -49,7 +49,8 @@ from minikafka.core.transactions.transaction_records import TransactionRecord
 T = TypeVar("T")
 
 # Transactional ids that expire in one batch, and the pause before the next batch.
-_EXPIRED_MAX, _EXPIRED_PAUSE_MS = 100, 100
+_EXPIRED_MAX = 100
+_EXPIRED_PAUSE_MS = 100
 
 
 class TransactionCoordinator:

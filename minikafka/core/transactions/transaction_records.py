@@ -32,7 +32,9 @@ from minikafka.core.wire.primitives import (
 from minikafka.core.wire.record_reader import INT64, RecordReader
 
 _KEY_VERSION = INT16.pack(0)
-_PREVIOUS_ID, _NEXT_ID, _CLIENT_VERSION = 0, 1, 2
+_PREVIOUS_ID = 0
+_NEXT_ID = 1
+_CLIENT_VERSION = 2
 _HEAD = struct.Struct(">qhib")
 _TIMES = struct.Struct(">qq")
 
@@ -107,10 +109,13 @@ def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRec
 
 def _read_value(reader: RecordReader) -> TransactionMetadata:
     flexible = reader.version(1) > 0
-    producer_id, epoch = reader.int64(), reader.int16()
-    timeout_ms, state = reader.int32(), TransactionState(reader.int8())
+    producer_id = reader.int64()
+    epoch = reader.int16()
+    timeout_ms = reader.int32()
+    state = TransactionState(reader.int8())
     partitions = _read_partitions(reader, flexible)
-    last_update_ms, start_ms = reader.int64(), reader.int64()
+    last_update_ms = reader.int64()
+    start_ms = reader.int64()
     tags = reader.tagged_fields() if flexible else {}
     return TransactionMetadata(
         producer_id,

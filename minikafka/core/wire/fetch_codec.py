@@ -72,7 +72,8 @@ def decode_fetch_request(
     """Decode a request body; return it and the next position."""
     if version < _FLEXIBLE:
         return _legacy_request(version, frame, position)
-    replica_id, replica_epoch = -1, -1
+    replica_id = -1
+    replica_epoch = -1
     if version < _REPLICA_STATE:
         (replica_id,) = INT32.unpack_from(frame, position)
         position += 4
@@ -232,7 +233,8 @@ def _legacy_partition(
 
 def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
     """Encode a request body, without the fields that the version lacks."""
-    flexible, by_id = version >= _FLEXIBLE, version >= _TOPIC_IDS
+    flexible = version >= _FLEXIBLE
+    by_id = version >= _TOPIC_IDS
     string = compact_bytes if flexible else legacy_string
     end = b"\0" if flexible else b""
     if flexible and not request.topics and not request.forgotten:
@@ -278,8 +280,11 @@ def _head(version: int, request: FetchRequest) -> bytes:
 
 
 def _encoded_partition(version: int, partition: FetchPartition) -> bytes:
-    index, offset, limit = partition.index, partition.fetch_offset, partition.max_bytes
-    start, epoch = partition.log_start_offset, partition.current_leader_epoch
+    index = partition.index
+    offset = partition.fetch_offset
+    limit = partition.max_bytes
+    start = partition.log_start_offset
+    epoch = partition.current_leader_epoch
     if version < 5:
         return _PARTITION_4.pack(index, offset, limit)
     if version < 9:

@@ -136,7 +136,8 @@ def _fixed(partition: FetchPartitionResponse) -> bytes:
 
 
 def _partition_tags(partition: FetchPartitionResponse) -> bytes:
-    diverging, leader = partition.diverging_epoch, partition.current_leader
+    diverging = partition.diverging_epoch
+    leader = partition.current_leader
     snapshot = partition.snapshot_id
     if diverging is None and leader is None and snapshot is None:
         return b"\0"
@@ -209,7 +210,8 @@ def decode_fetch_response(
     version: int, frame: memoryview, position: int
 ) -> tuple[FetchResponse, int]:
     """Decode a response body; `records` are views of `frame`, and `batches` stay empty."""
-    flexible, by_id = version >= _FLEXIBLE, version >= _TOPIC_IDS
+    flexible = version >= _FLEXIBLE
+    by_id = version >= _TOPIC_IDS
     if flexible and frame[position + 10 : position + 12] == _NO_TOPICS:
         return _without_news(version, frame, position), position + 12
     count_of = read_compact_count if flexible else read_legacy_count

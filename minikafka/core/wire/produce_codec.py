@@ -211,7 +211,8 @@ def _legacy_response(version: int, response: ProduceResponse) -> bytes:
 
 def encode_produce_request(version: int, request: ProduceRequest) -> list[Buffer]:
     """Encode a request body; the records are separate buffers, not copies."""
-    flexible, by_id = version >= _FLEXIBLE, version >= _TOPIC_IDS
+    flexible = version >= _FLEXIBLE
+    by_id = version >= _TOPIC_IDS
     string = compact_bytes if flexible else legacy_string
     end = b"\0" if flexible else b""
     out: list[Buffer] = [
@@ -241,7 +242,8 @@ def decode_produce_response(
     version: int, frame: memoryview, position: int
 ) -> tuple[ProduceResponse, int]:
     """Decode a response body; return it and the next position."""
-    flexible, by_id = version >= _FLEXIBLE, version >= _TOPIC_IDS
+    flexible = version >= _FLEXIBLE
+    by_id = version >= _TOPIC_IDS
     count_of = read_compact_count if flexible else read_legacy_count
     topic_count, position = count_of(frame, position)
     topics = []

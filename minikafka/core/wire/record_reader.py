@@ -124,7 +124,8 @@ class RecordReader:
         return value
 
     def _take(self, size: int) -> bytes:
-        start, self._position = self._position, self._position + size
+        start = self._position
+        self._position = self._position + size
         if self._position > len(self._view):
             raise IndexError(self._position)
         return bytes(self._view[start : self._position])

@@ -111,7 +111,8 @@ def _element_reader(item: SchemaField, flexible: bool, nullable: bool) -> Reader
 
 def _number_reader(code: str) -> Reader:
     number = Struct(">" + code)
-    unpack, size = number.unpack_from, number.size
+    unpack = number.unpack_from
+    size = number.size
 
     def read(frame: memoryview, position: int) -> tuple[Any, int]:
         return unpack(frame, position)[0], position + size
@@ -121,7 +122,8 @@ def _number_reader(code: str) -> Reader:
 
 def _converted_reader(code: str, convert: Callable[[int], Any]) -> Reader:
     number = Struct(">" + code)
-    unpack, size = number.unpack_from, number.size
+    unpack = number.unpack_from
+    size = number.size
     return lambda frame, position: (convert(unpack(frame, position)[0]), position + size)
 
 

@@ -10,7 +10,8 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import Self
 
-_TO_CLIENTS, _BETWEEN_BROKERS = False, True
+_TO_CLIENTS = False
+_BETWEEN_BROKERS = True
 _NO_SASL = "only on listeners with SASL"
 _TOKENS = "only for clients that are authenticated, and not by a token"
 _ACLS = "rejected without `authorizer.class.name`"
@@ -47,8 +48,11 @@ class ApiKey(IntEnum):
         """Make one row of the table."""
         row = int.__new__(cls, key)
         row._value_ = key
-        row.min, row.max, row.flexible_from = lowest, highest, flexible_from
-        row.internal, row.note = internal, note
+        row.min = lowest
+        row.max = highest
+        row.flexible_from = flexible_from
+        row.internal = internal
+        row.note = note
         return row
 
     @property

@@ -133,7 +133,8 @@ class Admin:
 
     async def spread(self) -> None:
         """Wait until all brokers have the newest metadata; raise TimeoutError after a while."""
-        offset, brokers = self.image.offset, self.simulation.invariants.model.brokers
+        offset = self.image.offset
+        brokers = self.simulation.invariants.model.brokers
         async with asyncio.timeout(_ATTEMPTS * _RETRY_S):
             while any(each.image.offset < offset for each in brokers.values()):  # noqa: ASYNC110
                 await asyncio.sleep(_RETRY_S)
@@ -327,7 +328,8 @@ def fetch_of(admin: Admin, place: TopicPartition, offset: int, **more: Any) -> F
 async def read_all(admin: Admin, place: TopicPartition) -> dict[int, DecodedRecord]:
     """Return what a read_committed consumer receives, by offset."""
     found: dict[int, DecodedRecord] = {}
-    offset, end = await list_offset(admin, place, -2), await list_offset(admin, place, -1)
+    offset = await list_offset(admin, place, -2)
+    end = await list_offset(admin, place, -1)
     while offset < end:
         request = fetch_of(admin, place, offset, isolation_level=1)
         result = (await admin.ask(ApiKey.FETCH, request, place, 10)).topics[0].partitions[0]

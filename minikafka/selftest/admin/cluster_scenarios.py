@@ -21,8 +21,11 @@ from minikafka.selftest.admin.admin_client import (
     produce_of,
 )
 
-_LOGGERS, _CLIENT_METRICS = 8, 16
-_LITERAL, _DENY, _ALLOW = 3, 2, 3
+_LOGGERS = 8
+_CLIENT_METRICS = 16
+_LITERAL = 3
+_DENY = 2
+_ALLOW = 3
 _UNKNOWN_NODE = 99
 
 
@@ -201,11 +204,14 @@ async def permissions(admin: Admin) -> None:
 
 def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, object, int]]:
     """Return requests that need a permission for a topic, each with its oldest version."""
-    name, topic_id, group = place.topic, admin.topic_id(place.topic), f"{admin.name}-free"
+    name = place.topic
+    topic_id = admin.topic_id(place.topic)
+    group = f"{admin.name}-free"
     parts = {"topics": [{"name": name, "partitions": [{"partition_index": 0}]}]}
     numbers = {"topics": [{"name": name, "partition_indexes": [0]}]}
     resources = {"resources": [{"resource_type": TOPIC_RESOURCE, "resource_name": name}]}
-    timeout, data = {"timeout": TIMEOUT_MS}, bytes(batch_of_keys(admin, [b"k"], b"v").view)
+    timeout = {"timeout": TIMEOUT_MS}
+    data = bytes(batch_of_keys(admin, [b"k"], b"v").view)
     committed = {"name": name, "topic_id": topic_id, "partitions": [{"partition_index": 0}]}
     fetched = {"name": name, "topic_id": topic_id, "partition_indexes": [0]}
     joining = {"group_id": group, "member_id": "m", "subscribed_topic_names": [name]}
@@ -238,7 +244,8 @@ def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, ob
 
 def _uses_of_group(name: str) -> list[tuple[ApiKey, Shape, int]]:
     """Return requests that need a permission for a group, each with its oldest version."""
-    group, groups = {"group_id": name}, {"groups": [{"group_id": name, "topics": None}]}
+    group = {"group_id": name}
+    groups = {"groups": [{"group_id": name, "topics": None}]}
     return [
         (ApiKey.FIND_COORDINATOR, {"key": name, "coordinator_keys": [name]}, 0),
         (ApiKey.DESCRIBE_GROUPS, {"groups": [name]}, 0),

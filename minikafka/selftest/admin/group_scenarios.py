@@ -15,7 +15,8 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin
 
-_ORDERS, _EVENTS = "orders", "events"
+_ORDERS = "orders"
+_EVENTS = "events"
 _REBALANCE_MS = 5_000
 _EXPRESSIONS = (
     r"ord.*",
@@ -49,7 +50,9 @@ class HeartbeatMember:
     """
 
     def __init__(self, admin: Admin, key: ApiKey, name: str, **joining: object) -> None:
-        self._admin, self._key, self._joining = admin, key, joining
+        self._admin = admin
+        self._key = key
+        self._joining = joining
         self.who: dict[str, Any] = {"group_id": admin.name, "member_id": name}
         self.epoch = 0
         self.assigned: dict[TopicId, list[int]] = {}
@@ -86,7 +89,8 @@ class _ClassicMember:
 
     async def join(self, topic: str = _ORDERS, *, syncs: bool = True) -> None:
         """Join without partitions and sync. As the leader, take the first partition."""
-        admin, name = self._admin, topic.encode()
+        admin = self._admin
+        name = topic.encode()
         subscription = struct.pack(f">hih{len(name)}siii", 2, 1, len(name), name, -1, 0, -1)
         shape = {
             "session_timeout": 6_000,
@@ -224,7 +228,8 @@ async def migration(admin: Admin) -> None:
 
 async def subscriptions(admin: Admin) -> None:
     """Subscribe by a regular expression, beside a static member with other topics."""
-    key, draws = ApiKey.CONSUMER_GROUP_HEARTBEAT, admin.draws
+    key = ApiKey.CONSUMER_GROUP_HEARTBEAT
+    draws = admin.draws
     own = (await admin.create_topic(partitions=3)).topic
     member = partial(
         HeartbeatMember, admin, key, server_assignor=draws.choice(("uniform", "range"))

@@ -29,11 +29,13 @@ _ORDERS = [{"name": "orders", "partitions": [{"partition_index": 0}]}]
 
 async def absent_things(admin: Admin) -> None:
     """Use a group, a topic and a transactional id that do not exist."""
-    name, group = admin.name, {"group_id": admin.name}
+    name = admin.name
+    group = {"group_id": admin.name}
     member = {**group, "member_id": "m", "generation_id": 1}
     beat = {**group, "member_id": "m", "member_epoch": 1}
     unchanged = dict.fromkeys(("topology", "active_tasks", "standby_tasks", "warmup_tasks"))
-    absent, unknown = ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNKNOWN_MEMBER_ID
+    absent = ErrorCode.GROUP_ID_NOT_FOUND
+    unknown = ErrorCode.UNKNOWN_MEMBER_ID
     of_group: list[tuple[ErrorCode, ApiKey, Shape, int]] = [
         (absent, ApiKey.DESCRIBE_GROUPS, {"groups": [name]}, 6),
         (absent, ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [name]}, 0),
@@ -74,7 +76,8 @@ async def absent_things(admin: Admin) -> None:
     ]
     for key, request in of_topic:
         await admin.refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
-    shape, to = {"transactional_ids": [name]}, Coordinator(name, 1)
+    shape = {"transactional_ids": [name]}
+    to = Coordinator(name, 1)
     await admin.refused(
         ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ApiKey.DESCRIBE_TRANSACTIONS, shape, to
     )
@@ -88,7 +91,8 @@ async def absent_things(admin: Admin) -> None:
 
 async def foreign_group(admin: Admin) -> None:
     """Use a consumer group as one of another kind, with wrong epochs, or while it has members."""
-    key, group = ApiKey.CONSUMER_GROUP_HEARTBEAT, {"group_id": admin.name}
+    key = ApiKey.CONSUMER_GROUP_HEARTBEAT
+    group = {"group_id": admin.name}
     member = HeartbeatMember(
         admin, key, "m", subscribed_topic_names=["orders"], instance_id="i"
     )

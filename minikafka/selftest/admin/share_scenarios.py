@@ -13,7 +13,10 @@ from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin, batch_of_ke
 from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
 from minikafka.selftest.admin.transaction_scenarios import ScenarioProducer
 
-_ACCEPT, _RELEASE, _REJECT, _RENEW = 1, 2, 3, 4
+_ACCEPT = 1
+_RELEASE = 2
+_REJECT = 3
+_RENEW = 4
 _KEYS = [b"a", b"b", b"c"]
 
 
@@ -32,7 +35,8 @@ async def _joined(admin: Admin, name: str, *topics: str) -> HeartbeatMember:
 
 async def dead_letters(admin: Admin) -> None:
     """Read committed records in small lots; reject some, and release others too often."""
-    place, draws = await admin.create_topic(), admin.draws
+    place = await admin.create_topic()
+    draws = admin.draws
     config = {
         "share.auto.offset.reset": draws.choice(("earliest", "by_duration:PT1H")),
         "share.isolation.level": "read_committed",
@@ -48,7 +52,8 @@ async def dead_letters(admin: Admin) -> None:
         await producer.transact(_KEYS, b"v", committed=each) for each in (True, False, True)
     ]
     member = await _joined(admin, "member", place.topic)
-    leader, topic_id = await admin.broker(place), admin.topic_id(place.topic)
+    leader = await admin.broker(place)
+    topic_id = admin.topic_id(place.topic)
     limits = {"max_bytes": 10**6, "max_records": draws.choice((2, 20)), "batch_size": 2}
     fetch = member.who | limits | {"max_wait": 200, "share_acquire_mode": draws.randrange(2)}
     batches: list[dict[str, Any]] = []
@@ -124,7 +129,8 @@ async def deleted_under_a_member(admin: Admin) -> None:
     for _ in range(2):
         await produce(admin, place, batch_of_keys(admin, _KEYS, b"v"))
     member = await _joined(admin, "member", place.topic)
-    leader, topic_id = await admin.broker(place), admin.topic_id(place.topic)
+    leader = await admin.broker(place)
+    topic_id = admin.topic_id(place.topic)
 
     def request(epoch: int, kind: int = 0, first: int = 0, last: int = 0) -> dict[str, Any]:
         batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [kind]}

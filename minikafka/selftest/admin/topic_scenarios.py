@@ -38,7 +38,8 @@ async def grown_topic(admin: Admin) -> None:
 
     async def partitions() -> list[int]:
         shape: dict[str, Any] = {"topics": [{"name": name}], "response_partition_limit": 1}
-        found, cursor = [], None
+        found = []
+        cursor = None
         while True:
             page = await admin.ask(ApiKey.DESCRIBE_TOPIC_PARTITIONS, shape | {"cursor": cursor})
             found += [each.partition_index for each in page.topics[0].partitions]
@@ -63,11 +64,13 @@ async def grown_topic(admin: Admin) -> None:
 
 async def deleted_topic(admin: Admin) -> None:
     """Let a Metadata request create a topic, and delete the topic by name or by id."""
-    name, place = admin.name, TopicPartition(admin.name, 0)
+    name = admin.name
+    place = TopicPartition(admin.name, 0)
     shape = {"topics": [{"name": name}], "allow_auto_topic_creation": True}
     await admin.ask(ApiKey.METADATA, shape)
     await produce(admin, place, batch_of_keys(admin, _KEYS, b"v"))
-    topic_id, old = admin.topic_id(name), fetch_of(admin, place, 0)
+    topic_id = admin.topic_id(name)
+    old = fetch_of(admin, place, 0)
     by_id = {"topics": [{"name": None, "topic_id": topic_id}], "timeout": TIMEOUT_MS}
     found = await admin.ask(ApiKey.METADATA, {"topics": by_id["topics"]}, None, 12)
     admin.require("the name of a topic id", found.topics[0].name, name)
@@ -144,8 +147,10 @@ async def waiting_fetch(admin: Admin) -> None:
     response = await admin.ask(ApiKey.FETCH, request, leader, (13, 13))
     admin.require_patience("a fetch below its minimum ended", sent_s, request.max_wait_ms)
     [topic] = request.topics
-    request.session_id, request.session_epoch = response.session_id, 1
-    request.topics, request.max_wait_ms = [], 0
+    request.session_id = response.session_id
+    request.session_epoch = 1
+    request.topics = []
+    request.max_wait_ms = 0
     request.forgotten = [ForgottenTopic(topic.name, topic.topic_id, [0])]
     connection = await admin.connection(leader)
     for version in (13, 12):  # a session does not change from ids to names
@@ -160,7 +165,8 @@ async def fault_rules(admin: Admin) -> None:
     """Write under fault rules, which state whether a request takes effect."""
     place = await admin.create_topic(partitions=2)
     await produce(admin, place, batch_of_keys(admin, [b"first"], b"v"))
-    faults, rule = admin.simulation.cluster.faults, partial(FaultRule, client_id=admin.name)
+    faults = admin.simulation.cluster.faults
+    rule = partial(FaultRule, client_id=admin.name)
     error = "NOT_ENOUGH_REPLICAS"
     rules = {
         b"refused": rule("Produce", error=error, topic=place.topic, partition=0),

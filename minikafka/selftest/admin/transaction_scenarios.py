@@ -29,7 +29,8 @@ class ScenarioProducer:
     """The only producer of a transactional id, with the requests before KIP-890."""
 
     def __init__(self, admin: Admin, place: TopicPartition) -> None:
-        self._admin, self._place = admin, place
+        self._admin = admin
+        self._place = place
         self.coordinator = Coordinator(admin.name, 1)
         self.who: dict[str, Any] = {
             "transactional_id": admin.name,
@@ -49,7 +50,9 @@ class ScenarioProducer:
         self, keys: list[bytes], value: bytes, *, committed: bool, open_s: float = 0.0
     ) -> int:
         """Write one batch in a transaction, and return its offset. Only its timeout may abort it (A2)."""
-        admin, place, begun_s = self._admin, self._place, self._admin.simulation.now
+        admin = self._admin
+        place = self._place
+        begun_s = self._admin.simulation.now
         added = {f"v3_and_below_{name}": each for name, each in self.who.items()}
         added["v3_and_below_topics"] = [{"name": place.topic, "partitions": [0]}]
         identity = {name: self.who[name] for name in ("producer_id", "producer_epoch")}
@@ -75,7 +78,8 @@ class ScenarioProducer:
 
     async def _commit_offset(self) -> None:
         """Commit an offset in the transaction; a consumer that requires stable offsets waits."""
-        admin, topic = self._admin, self._place.topic
+        admin = self._admin
+        topic = self._place.topic
         shape = self.who | {"group_id": admin.name}
         await admin.ask(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
         topics = [{"name": topic, "partitions": [{"committed_offset": self._sequence}]}]
@@ -87,7 +91,8 @@ class ScenarioProducer:
         await admin.ask(ApiKey.OFFSET_FETCH, shape, admin.group, (8, 9), allowed=unstable)
 
     async def _describe(self) -> None:
-        admin, producer_id = self._admin, self.who["producer_id"]
+        admin = self._admin
+        producer_id = self.who["producer_id"]
         shape: dict[str, object] = {"transactional_ids": [admin.name]}
         found = await admin.ask(ApiKey.DESCRIBE_TRANSACTIONS, shape, self.coordinator)
         admin.require("the producer id", found.transaction_states[0].producer_id, producer_id)
@@ -124,7 +129,8 @@ async def compacted_transactions(admin: Admin) -> None:
     await producer.initialize()
     newest: dict[bytes | None, bytes | None] = {}
     for number in range(6):
-        keys, value = admin.draws.sample([b"a", b"b", b"c", b"d"], 2), b"%d" % number
+        keys = admin.draws.sample([b"a", b"b", b"c", b"d"], 2)
+        value = b"%d" % number
         is_committed = admin.draws.random() < 0.6
         await producer.transact(keys, value, committed=is_committed)
         newest |= dict.fromkeys(keys if is_committed else (), value)

@@ -87,7 +87,8 @@ async def swapped_logs(simulation: Simulation, draws: Random) -> None:
 
 async def old_backup(simulation: Simulation, draws: Random) -> None:
     """Back up the logs of a stopped broker, let it run, and restore all of them or one."""
-    last, backup = draws.choice(simulation.brokers), dict[str, bytes]()
+    last = draws.choice(simulation.brokers)
+    backup = dict[str, bytes]()
 
     def back_up(_: Simulation, broker: BrokerHost, __: Random) -> None:
         backup.update((name, broker.disk.content(name)) for name in broker.disk.list(""))
@@ -153,7 +154,8 @@ def _lose_some(simulation: Simulation, broker: BrokerHost, draws: Random) -> Non
 
 
 def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    logs, disk = _drawn_logs(broker, draws, 2), broker.disk
+    logs = _drawn_logs(broker, draws, 2)
+    disk = broker.disk
     swapped = {
         other + name.removeprefix(log): disk.content(name)
         for log, other in zip(logs, reversed(logs), strict=True)
@@ -167,10 +169,12 @@ def _restore_all(
     backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
 ) -> None:
     """Restore all but the metadata log, because a voter must not forget its votes."""
-    disk, old_disk = broker.disk, MemoryStorage()
+    disk = broker.disk
+    old_disk = MemoryStorage()
     for name, content in backup.items():
         old_disk.append(name, content)
-    old, new = read_clean_shutdown(old_disk), read_clean_shutdown(disk)
+    old = read_clean_shutdown(old_disk)
+    new = read_clean_shutdown(disk)
     if old is not None and new is not None:
         _replace_logs(broker, _logs(broker), backup)
         metadata = {name: log for name, log in new.logs.items() if f"{name}/" == _METADATA}
@@ -182,7 +186,8 @@ def _restore_one(
     backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
 ) -> None:
     """Restore a log of which other replicas have every committed record."""
-    model, logs = simulation.invariants.model, _drawn_logs(broker, draws, 1)
+    model = simulation.invariants.model
+    logs = _drawn_logs(broker, draws, 1)
     for key, partition in model.partitions.items():
         if [f"{partition.name}/"] == logs and set(model.isr(*key)) - {broker.id}:
             _replace_logs(broker, logs, backup)

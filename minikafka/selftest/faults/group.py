@@ -134,7 +134,8 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
 
     It joins while all other members are down, and stays until the coordinator removes it.
     """
-    found, hosts = _group(simulation), member_hosts(simulation, "g0")
+    found = _group(simulation)
+    hosts = member_hosts(simulation, "g0")
     if found is None or not hosts:
         return
     simulation.faults += 1
@@ -163,7 +164,9 @@ def _group(simulation: Simulation) -> ClassicGroup | None:
 
 async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol]) -> None:
     """Join and send heartbeats until the coordinator removes this member."""
-    member_id, generation_id, joining = "", -1, True
+    member_id = ""
+    generation_id = -1
+    joining = True
     named = [{"name": each.name, "metadata": each.metadata} for each in protocols]
     while True:
         shape: dict[str, object] = {
@@ -172,15 +175,18 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
             "group_instance_id": None,
         }
         if joining:
-            key, version = ApiKey.JOIN_GROUP, 5
+            key = ApiKey.JOIN_GROUP
+            version = 5
             shape.update(_JOINING, protocols=named)
         else:
-            key, version = ApiKey.HEARTBEAT, 3
+            key = ApiKey.HEARTBEAT
+            version = 3
             shape["generation_id"] = generation_id
         answer = await ask_coordinator(simulation, "g0", key, version, shape)
         code = ErrorCode(answer.error_code)
         if joining and code in (ErrorCode.NONE, ErrorCode.MEMBER_ID_REQUIRED):
-            member_id, generation_id = answer.member_id, answer.generation_id
+            member_id = answer.member_id
+            generation_id = answer.generation_id
             joining = code is ErrorCode.MEMBER_ID_REQUIRED
         elif code is ErrorCode.REBALANCE_IN_PROGRESS:
             joining = True
@@ -195,7 +201,8 @@ async def ask_coordinator(
     simulation: Simulation, group: str, key: ApiKey, version: int, shape: Shape
 ) -> Any:
     """Send a request to the coordinator of a group until one responds."""
-    cluster, brokers = simulation.cluster, simulation.invariants.model.brokers
+    cluster = simulation.cluster
+    brokers = simulation.invariants.model.brokers
     while True:
         index = next(iter(brokers.values())).groups.partition_for(group)
         # After all brokers restart, they have no topic metadata until a controller exists.

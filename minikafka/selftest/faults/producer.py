@@ -76,7 +76,8 @@ class _Pipeline:
             await self._send_all([self._done[self._draws.randrange(len(self._done))]])
         if self._draws.random() < _BUMPS:
             # Bump the epoch, as Kafka's client does if a batch's outcome is unknown (KIP-360).
-            self._epoch, self._next = self._epoch + 1, 0
+            self._epoch = self._epoch + 1
+            self._next = 0
 
     def _made(self) -> _Sent:
         count = self._draws.randint(1, 3)
@@ -121,7 +122,8 @@ class _Pipeline:
 
 async def pipelined_producer(simulation: Simulation, draws: Random) -> None:
     """Let an idempotent producer send several rounds of batches, and lose some of them."""
-    cluster, image = simulation.cluster, simulation.invariants.model.image
+    cluster = simulation.cluster
+    image = simulation.invariants.model.image
     simulation.faults += 1
     try:
         if image is not None and PIPELINED not in image.topics:

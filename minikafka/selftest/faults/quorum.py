@@ -95,7 +95,8 @@ async def restore_voters(simulation: Simulation, timeout_s: float) -> bool:
 
     Returns False if this was not possible in time.
     """
-    cluster, until_s = simulation.cluster, simulation.now + timeout_s
+    cluster = simulation.cluster
+    until_s = simulation.now + timeout_s
     while (wrong := _wrong(simulation)) is not None:
         if simulation.now >= until_s:
             return False
@@ -135,7 +136,8 @@ def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
 
 def _wrong(simulation: Simulation) -> int | None:
     """Return a broker to remove from the voters, or else one to add, or else None."""
-    voters, hosting = simulation.cluster.voter_set, simulation.hosting
+    voters = simulation.cluster.voter_set
+    hosting = simulation.hosting
     first = simulation.cluster.first_voters
     for voter in voters:
         strange = voter.voter_id not in first and len(voters) > len(first)

@@ -45,9 +45,11 @@ async def fenced_follower(simulation: Simulation, draws: Random) -> None:
     found = _begin(simulation, draws, "fenced_follower")
     if found is None:
         return
-    follower, controller = found[2], found[3]
+    follower = found[2]
+    controller = found[3]
     simulation.faults += 1
-    network, pair = simulation.network, (follower.host.name, controller.host.name)
+    network = simulation.network
+    pair = (follower.host.name, controller.host.name)
     try:
         network.partition(*pair)
         await wait_at_most(simulation, _WITHIN_S, lambda: is_fenced(simulation, follower))
@@ -64,7 +66,8 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
         return
     _, leader, follower, controller = found
     simulation.faults += 1
-    network, pair = simulation.network, (controller.host.name, leader.host.name)
+    network = simulation.network
+    pair = (controller.host.name, leader.host.name)
     living = simulation.invariants.model.brokers[controller.id].quorum
 
     def is_decided() -> bool:
@@ -93,7 +96,8 @@ async def late_wish(simulation: Simulation, draws: Random) -> None:
         return
     name, leader, follower, controller = found
     simulation.faults += 1
-    network, model = simulation.network, simulation.invariants.model
+    network = simulation.network
+    model = simulation.invariants.model
     pair = leader.host.name, controller.host.name
 
     def counts_follower() -> bool:
@@ -126,7 +130,8 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
     if found is None:
         return
     name, leader, follower, _ = found
-    network, pair = simulation.network, (leader.host.name, follower.host.name)
+    network = simulation.network
+    pair = (leader.host.name, follower.host.name)
     image = simulation.invariants.model.image
     state = None if image is None else image.partition(name)
     try:
@@ -161,7 +166,8 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
         return
     _, leader, follower, _ = found
     simulation.faults += 1
-    network, pair = simulation.network, (leader.host.name, follower.host.name)
+    network = simulation.network
+    pair = (leader.host.name, follower.host.name)
     others = [each.host.name for each in simulation.brokers if each not in (leader, follower)]
     try:
         slowest = draws.uniform(4.0, 6.0)
@@ -182,7 +188,8 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
     if simulation.alone or not all_running(simulation):
         return
     simulation.alone["unclean_topic"] = None
-    cluster, name = simulation.cluster, f"{UNCLEAN}-{simulation.faults}"
+    cluster = simulation.cluster
+    name = f"{UNCLEAN}-{simulation.faults}"
     config = {"unclean.leader.election.enable": True, "min.insync.replicas": 1}
     simulation.faults += 1
     leader: BrokerHost | None = None
@@ -284,7 +291,8 @@ def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
 
 
 def _aims(simulation: Simulation) -> Iterator[Aim]:
-    controller, image = controller_of(simulation), simulation.invariants.model.image
+    controller = controller_of(simulation)
+    image = simulation.invariants.model.image
     if controller is None or image is None:
         return
     hosts = {broker.id: broker for broker in simulation.brokers if broker is not controller}

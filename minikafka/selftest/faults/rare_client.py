@@ -56,7 +56,8 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
         version,
         simulation.loop.wall_ms,
     )
-    first, second = TopicPartition(_TOPIC, 0), TopicPartition(_TOPIC, 1)
+    first = TopicPartition(_TOPIC, 0)
+    second = TopicPartition(_TOPIC, 1)
     try:
         await producer.begin(10_000)
         for _ in range(_ROUNDS):

@@ -43,7 +43,8 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
 
     This needs `min.insync.replicas` of all three replicas.
     """
-    follower, host = _follower(simulation), drawn_host(simulation, draws, MEMBER_HOST)
+    follower = _follower(simulation)
+    host = drawn_host(simulation, draws, MEMBER_HOST)
     if follower is None or host is None or simulation.alone:
         return
     with exclusive(simulation, "refused_removal"):
@@ -113,7 +114,8 @@ async def _stay(simulation: Simulation, group: str, member_id: str) -> None:
         "subscribed_topic_names": list(simulation.topics),
         "server_assignor": None,
     }
-    key, has_joined = ApiKey.CONSUMER_GROUP_HEARTBEAT, False
+    key = ApiKey.CONSUMER_GROUP_HEARTBEAT
+    has_joined = False
     while True:
         answer = await ask_coordinator(simulation, group, key, 0, shape)
         if answer.error_code == ErrorCode.NONE:

@@ -136,7 +136,8 @@ async def clean_restart(simulation: Simulation, draws: Random) -> None:
 
 async def late_follower(simulation: Simulation, draws: Random) -> None:
     """Cut a follower off from the controller while the leader changes and changes back."""
-    leader, controller = _a_leader(simulation, draws), controller_of(simulation)
+    leader = _a_leader(simulation, draws)
+    controller = controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
         return
@@ -163,7 +164,8 @@ def leads(simulation: Simulation, broker: BrokerHost) -> bool:
 
 async def late_controller(simulation: Simulation, draws: Random) -> None:
     """Delay the controller's metadata to a leader, so that it applies old decisions late."""
-    leader, controller = _a_leader(simulation, draws), controller_of(simulation)
+    leader = _a_leader(simulation, draws)
+    controller = controller_of(simulation)
     if leader is None or controller is None:
         return
     simulation.faults += 1
@@ -178,13 +180,15 @@ async def late_controller(simulation: Simulation, draws: Random) -> None:
 
 async def lost_wish(simulation: Simulation, draws: Random) -> None:
     """Let a leader request a follower's return to the ISR, and lose the request or response."""
-    leader, controller = _a_leader(simulation, draws), controller_of(simulation)
+    leader = _a_leader(simulation, draws)
+    controller = controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
         return
     simulation.faults += 1
     simulation.alone["lost_wish"] = None
-    network, other = simulation.network, others[draws.randrange(len(others))]
+    network = simulation.network
+    other = others[draws.randrange(len(others))]
     pair = leader.host.name, controller.host.name
     try:
         network.partition(leader.host.name, other.host.name)

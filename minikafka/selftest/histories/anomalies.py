@@ -318,7 +318,8 @@ def _skips(known: _Known) -> Iterator[Anomaly]:
     }
     due: dict[tuple[str, Place], int | None] = {}  # rank of the record to come next
     for poll in known.history.polls:
-        key, ranked = (poll.process, poll.place), ranks.get(poll.place)
+        key = (poll.process, poll.place)
+        ranked = ranks.get(poll.place)
         if ranked is None:
             continue
         if poll.positioned:

@@ -103,7 +103,8 @@ class History:
         self._complete(send, "info", now_ms)
 
     def _complete(self, send: Send, outcome: Outcome, now_ms: int) -> None:
-        send.outcome, send.completed_ms = outcome, now_ms
+        send.outcome = outcome
+        send.completed_ms = now_ms
 
     def polled(
         self,

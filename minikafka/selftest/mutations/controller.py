@@ -19,7 +19,8 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wr
 
 
 def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
-    real, apply = leadership._changed, image_builder._APPLY[PartitionChanged]
+    real = leadership._changed
+    apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
         record = real(topic_id, number, old, target, new)

@@ -19,7 +19,8 @@ _FETCHES_PER_ERROR = 20
 
 
 def _fails_some_fetches() -> list[Patch]:
-    real, count = k01_fetch._targets, 0
+    real = k01_fetch._targets
+    count = 0
 
     def targets(request: Any, *more: Any) -> Any:
         nonlocal count

@@ -16,7 +16,8 @@ def _drops_torn_files(real: Any, storage: Any, log_name: str, *more: Any) -> Any
     internal = log_name.startswith("__cluster_metadata")
     if internal or not lost or not found or lost[0].file != found[-1].name:
         return found, lost
-    torn, size = found.pop(), storage.size(lost[0].file)
+    torn = found.pop()
+    size = storage.size(lost[0].file)
     whole = recovery.LostPart(torn.name, 0, size, torn.base_offset, is_torn=True)
     return found, [whole, *lost[1:]]
 

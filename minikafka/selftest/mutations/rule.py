@@ -37,7 +37,8 @@ from minikafka.selftest.mutations.mutation import (
 
 
 def _keeps_the_partition_epoch() -> list[Patch]:
-    real, apply = leadership._changed, image_builder._APPLY[PartitionChanged]
+    real = leadership._changed
+    apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
         record = real(topic_id, number, old, target, new)
@@ -149,7 +150,8 @@ def _stores_pre_votes(real: Any, self: Any, request: Any, now_ms: int) -> Any:
 
 
 def _counts_what_its_leader_has_not_flushed() -> list[Patch]:
-    append, commit = QuorumMachine._append, QuorumMachine._commit
+    append = QuorumMachine._append
+    commit = QuorumMachine._commit
 
     class _Eager(UnflushedLog):
         """A log that is never flushed, but reports all records as durable."""

@@ -177,7 +177,8 @@ class ClientWorkload:
         from aiokafka.errors import KafkaError
 
         topic, partition = place
-        history, simulation = self._history, self._simulation
+        history = self._history
+        simulation = self._simulation
         number = -1 if acks == "all" else int(acks)
         token = history.invoke_send(name, topic, partition, value, number, _now_ms())
         try:
@@ -324,7 +325,8 @@ async def close_or_restart(
             await client.stop()
     except errors:
         simulation.note(f"{name} does not close")
-        loop, host = simulation.loop, simulation.host(name)
+        loop = simulation.loop
+        host = simulation.host(name)
         loop.at_ns(loop.now_ns, lambda: _end_process(host))
         await asyncio.sleep(STOP_S)
 

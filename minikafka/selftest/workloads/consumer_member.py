@@ -350,7 +350,8 @@ class ConsumerProtocolClient(GroupClient):
 
     async def _reconcile(self) -> None:
         """Commit and give up the revoked partitions, then take the newly assigned ones."""
-        target, lives = self._target, self._lives
+        target = self._target
+        lives = self._lives
         if target is None or sorted(target) == sorted(self._owned):
             return
         revoked = tuple(place for place in self._owned if place not in target)

@@ -324,7 +324,8 @@ class GroupWorkload:
             partition = self._simulation.invariants.model.led(place)
             if partition is None:
                 return f"{place} has no leader"
-            end, value = partition.log.high_watermark, committed.get(place)
+            end = partition.log.high_watermark
+            value = committed.get(place)
             if end and (value is None or value.offset != end):
                 return f"{place} ends at {end}, but the committed offset is {value}"
         return None
@@ -415,7 +416,9 @@ class _Member:
     def _consumer(self, draws: Random) -> Any:
         from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
 
-        groups, plan, name = self._groups, self._plan, self._name
+        groups = self._groups
+        plan = self._plan
+        name = self._name
 
         class Listener(ConsumerRebalanceListener):  # type: ignore[misc]
             async def on_partitions_revoked(self, revoked: Any) -> None:

@@ -33,7 +33,10 @@ _LEAVES = 0.01
 _DAWDLES = 0.05
 """The probability that a member delays acknowledging, perhaps until its locks have expired."""
 _DAWDLE_S = 4.0
-_ACCEPT, _RELEASE, _REJECT, _NOTHING = 1, 2, 3, None
+_ACCEPT = 1
+_RELEASE = 2
+_REJECT = 3
+_NOTHING = None
 _RENEWS = 0.1
 _RENEWALS_MAX = 5
 """The probability that a member renews its locks, and the largest number of renewals."""
@@ -225,7 +228,8 @@ class ShareGroupClient(GroupClient):
     ) -> None:
         """Hold records for longer than a lock lasts (KIP-1222)."""
         for _ in range(self._draws.randint(1, _RENEWALS_MAX)):
-            pending, session.pending = session.pending, {}
+            pending = session.pending
+            session.pending = {}
             for place, offset in acquired:
                 session.pending.setdefault(place, []).append((offset, RENEW))
             shape = {**self._asked(session, ()), "is_renew_ack": True}
@@ -268,7 +272,8 @@ class ShareGroupClient(GroupClient):
 
         This moves the session's pending acknowledgements into the request.
         """
-        pending, session.pending = session.pending, {}
+        pending = session.pending
+        session.pending = {}
         topics: dict[uuid.UUID, list[Mapping[str, object]]] = {}
         for place in dict.fromkeys((*new, *pending)):
             topic_id = self._leaders.topic_id(place.topic)
@@ -299,7 +304,8 @@ class ShareGroupClient(GroupClient):
             ConnectionLost: no response came.
             KafkaError: the response has a top-level error.
         """
-        epoch, session.epoch = session.epoch, INITIAL_EPOCH
+        epoch = session.epoch
+        session.epoch = INITIAL_EPOCH
         answer = await self._cluster.request(session.leader, key, shape)
         check(answer.error_code)
         session.epoch = epoch + 1 if epoch >= 0 else epoch

@@ -228,7 +228,8 @@ class StreamsGroupClient(ConsumerProtocolClient):
 
     async def _reconcile(self) -> None:
         """Commit and give up the revoked tasks, then take the tasks of the last response."""
-        goal, lives = self._goal, self._lives
+        goal = self._goal
+        lives = self._lives
         if goal is None or goal == self._tasks:
             return
         self._target = self._places(goal.active)

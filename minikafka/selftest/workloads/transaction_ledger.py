@@ -102,7 +102,8 @@ def committed_values(log: PartitionLog) -> Iterator[tuple[Offset, bytes]]:
         if batch.next_offset > log.high_watermark:
             return
         if batch.is_control:
-            marker, ended = decode_marker(batch), pending.pop(batch.producer_id, [])
+            marker = decode_marker(batch)
+            ended = pending.pop(batch.producer_id, [])
             if marker is not None and marker.committed:
                 for each in ended:
                     yield from _values(each)

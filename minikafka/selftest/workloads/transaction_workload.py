@@ -430,7 +430,8 @@ class Applier(_Application):
 
     async def _apply(self, producer: Any, found: dict[Any, list[Any]]) -> None:
         """Write the results of these records and commit their offsets, in one transaction."""
-        attempt, count = self._attempt(), self._work.plan.partitions
+        attempt = self._attempt()
+        count = self._work.plan.partitions
         await producer.begin_transaction()
         records = [
             (
@@ -457,7 +458,8 @@ class OwnWriter(_Application):
         simulation = self._work.simulation
         topics = [place.topic for place in self._work.outputs]
         version = draws.choice((0, V2, V2))
-        servers, wall_ms = simulation.bootstrap_servers, simulation.loop.wall_ms
+        servers = simulation.bootstrap_servers
+        wall_ms = simulation.loop.wall_ms
         producer = OwnProducer(servers, self.name, topics, draws, version, wall_ms)
         try:
             await producer.begin(draws.choice((3_000, 6_000, 12_000)))

@@ -28,7 +28,10 @@ if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
     from minikafka.sim.simulation import Simulation
 
-AGED, SIZED, STATES, LONG = "aged", "sized", "states", "long"
+AGED = "aged"
+SIZED = "sized"
+STATES = "states"
+LONG = "long"
 _SMALL: dict[str, ConfigInput] = {"internal.segment.bytes": 500}
 UPKEEP_TOPICS: dict[str, dict[str, ConfigInput]] = {
     AGED: {"retention.ms": 4_000, "segment.ms": 1_500},
@@ -101,7 +104,8 @@ class UpkeepWorkload:
 
     async def _write(self) -> None:
         """Write some records to the topics with short retention and to the compacted topic."""
-        draws, client = self._draws, self._simulation.cluster.client()
+        draws = self._draws
+        client = self._simulation.cluster.client()
         await asyncio.sleep(draws.uniform(0.1, 0.6))
         for topic in (AGED, SIZED):
             await client.produce(topic, 0, [b"x" * draws.randint(20, 120)], timeout_ms=2_000)
@@ -130,7 +134,8 @@ class UpkeepWorkload:
 
     async def _transact(self, name: str, least_s: float, most_s: float) -> None:
         """Write transactions that stay open for some seconds."""
-        simulation, draws = self._simulation, self._draws
+        simulation = self._simulation
+        draws = self._draws
         producer = OwnProducer(
             simulation.bootstrap_servers, name, [LONG], draws, V2, simulation.loop.wall_ms
         )
@@ -183,7 +188,8 @@ async def watch_upkeep(simulation: Simulation) -> None:
             if not simulation.broker(broker).running:
                 continue
             for partition in living.replicas:
-                leader, log = partition.leader, partition.log
+                leader = partition.leader
+                log = partition.log
                 if leader is None:
                     continue  # followers copy their leader, and may also truncate
                 key = broker, log.name

@@ -20,7 +20,8 @@ TIMEOUT_S = 3.0
 """Seconds to wait for a response."""
 LOOK_ELSEWHERE = (ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE)
 """The errors after which a client must find the coordinator again."""
-_GROUP_KEY, _TRANSACTION_KEY = 0, 1
+_GROUP_KEY = 0
+_TRANSACTION_KEY = 1
 
 
 class CoordinatorLink:

@@ -114,7 +114,8 @@ class OwnProducer:
             "producer_epoch": -1,
         }
         answer = await self._decided(ApiKey.INIT_PRODUCER_ID, shape, _code)
-        self.producer_id, self.epoch = answer.producer_id, answer.producer_epoch
+        self.producer_id = answer.producer_id
+        self.epoch = answer.producer_epoch
 
     async def close(self) -> None:
         """Close all connections."""
@@ -236,7 +237,8 @@ class OwnProducer:
         answer = await self._decided(ApiKey.END_TXN, asked, _code)
         self._added.clear()
         if self.version >= V2:
-            self.producer_id, self.epoch = answer.producer_id, answer.producer_epoch
+            self.producer_id = answer.producer_id
+            self.epoch = answer.producer_epoch
             self._sequences.clear()
         return asked
 
@@ -280,7 +282,8 @@ class OwnProducer:
 
     async def _tried(self, step: Callable[[], Any]) -> Any:
         """Retry a step after retriable errors for `RETRY_FOR_S`; then raise its last error."""
-        backoff, loop = Backoff(self._draws), asyncio.get_running_loop()
+        backoff = Backoff(self._draws)
+        loop = asyncio.get_running_loop()
         deadline = loop.time() + RETRY_FOR_S
         while True:
             try:

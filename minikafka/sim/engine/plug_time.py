@@ -36,8 +36,10 @@ def plug_time(loop: SimLoop, patches: Patches) -> None:
     """Make every clock of Python virtual, and a blocking sleep an error."""
 
     def clock(name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
-        what, read = f"time.{name}()", _lasting(patches, name, virtual)
-        allowed, frame_of = patches.allowed, sys._getframe
+        what = f"time.{name}()"
+        read = _lasting(patches, name, virtual)
+        allowed = patches.allowed
+        frame_of = sys._getframe
 
         def now() -> Any:
             frame = frame_of(1)
@@ -105,7 +107,8 @@ def _calendar(loop: SimLoop, wall_ns: Callable[[], int], patches: Patches) -> di
         return converted
 
     gmtime, localtime, ctime = map(with_now, (time.gmtime, time.localtime, time.ctime))
-    real_strftime, real_asctime = time.strftime, time.asctime
+    real_strftime = time.strftime
+    real_asctime = time.asctime
     monotonic_ns = _lasting(patches, "monotonic_ns", loop.monotonic_ns)
 
     def strftime(format: str, t: Any = None) -> str:

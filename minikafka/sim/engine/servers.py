@@ -20,7 +20,9 @@ Address: TypeAlias = tuple[str, int]
 class FakeSocket:
     """The result of `get_extra_info("socket")`: it has addresses, and ignores options."""
 
-    family, type, proto = socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP
+    family = socket.AF_INET
+    type = socket.SOCK_STREAM
+    proto = socket.IPPROTO_TCP
 
     def __init__(self, name: Address, peer: Address | None = None) -> None:
         self._name = name
@@ -77,10 +79,8 @@ class SimServer(events.AbstractServer):
         Raises:
             OSError: EADDRINUSE.
         """
-        listeners, address = (
-            self._incarnation.listeners,
-            (self._incarnation.host.ip, self._port),
-        )
+        listeners = self._incarnation.listeners
+        address = (self._incarnation.host.ip, self._port)
         if self._port in listeners:
             raise OSError(
                 errno.EADDRINUSE,
@@ -101,7 +101,8 @@ class SimServer(events.AbstractServer):
 
     def _maybe_wake(self) -> None:
         if self._closed and not self._connections:
-            waiters, self._waiters = self._waiters, []
+            waiters = self._waiters
+            self._waiters = []
             for waiter in waiters:
                 if not waiter.done():
                     waiter.set_result(None)

@@ -207,7 +207,8 @@ class SimNetwork:
             b: the same.
             oneway: cut only the direction from `a` to `b`.
         """
-        ones, others = self._names(a), self._names(b)
+        ones = self._names(a)
+        others = self._names(b)
         fault = NetworkPartition(self.endpoints(ones), self.endpoints(others), oneway)
         self.publish(fault, f"partition {ones} {others} {oneway}")
         for source, target in _directions(ones, others, oneway=oneway):
@@ -228,7 +229,8 @@ class SimNetwork:
 
     def reconnect(self, a: Names, b: Names) -> None:
         """End the cuts between the hosts in `a` and those in `b`. Delays stay."""
-        ones, others = self._names(a), self._names(b)
+        ones = self._names(a)
+        others = self._names(b)
         fault = Reconnect(self.endpoints(ones), self.endpoints(others))
         self.publish(fault, f"heal {ones} {others}")
         for pair in _directions(ones, others):
@@ -259,7 +261,8 @@ class SimNetwork:
         Raises:
             ValueError: a value is out of range.
         """
-        ones, others = self._names(a), self._names(b)
+        ones = self._names(a)
+        others = self._names(b)
         pairs = _directions(ones, others, oneway=oneway)
         links = {pair: self._links.get(pair, self.default) for pair in pairs}
         if latency is jitter is loss is bandwidth is None:
@@ -412,7 +415,8 @@ class SimNetwork:
         ip, port = self.forwarded.get((ip, port), (ip, port))
         if (ip, port) in self.balanced:
             ip, port = self.balanced[ip, port]() or (ip, port)
-        source, target = self.loop.here, self._by_ip.get(ip)
+        source = self.loop.here
+        target = self._by_ip.get(ip)
         if target is None:
             raise OSError(errno.EHOSTUNREACH, f"no simulated host {ip}")
         self._connections += 1
@@ -461,7 +465,8 @@ class _Attempt:
             error = TimeoutError(errno.ETIMEDOUT, "Connection timed out")
             self._settle(self._fail, error)
             return
-        here, there = self._source.host.name, self._target.name
+        here = self._source.host.name
+        there = self._target.name
         if self._lost(here, there) or self._lost(there, here) or not self._target.powered:
             self._retry_later()
         else:
@@ -477,7 +482,9 @@ class _Attempt:
         return (source, target) in self.network.cuts
 
     def _arrive(self) -> None:
-        network, here, there = self.network, self._source.host, self._target
+        network = self.network
+        here = self._source.host
+        there = self._target
         is_dropped = there.incarnation.drops_connects and isinstance(here.endpoint, str)
         if is_dropped or self._lost(here.name, there.name) or not there.powered:
             self._retry_later()
@@ -489,7 +496,8 @@ class _Attempt:
             error = ConnectionRefusedError(errno.ECONNREFUSED, text)
             network.after_delay(there.name, here.name, self._settle, self._fail, error)
             return
-        local, remote = (here.ip, self._source.free_port()), (there.ip, self._port)
+        local = (here.ip, self._source.free_port())
+        remote = (there.ip, self._port)
         near = SimTransport(network, self._source, self.number, 0, self._context, local, remote)
         context = server.context.copy()
         far = SimTransport(network, there.incarnation, self.number, 1, context, remote, local)

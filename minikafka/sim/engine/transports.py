@@ -140,7 +140,8 @@ class Pipe:
         loop.at_ns(at_ns, self._arrive, number, kind, data)
 
     def _arrive(self, number: int, kind: str, data: bytes) -> None:
-        cuts, target = self._cuts, self.target
+        cuts = self._cuts
+        target = self.target
         if self._there in cuts or not self._target_host.powered:
             self._hold(number, kind, data)  # lost in transit
             return
@@ -204,7 +205,8 @@ class Pipe:
     def _retransmit(self) -> None:
         if not self.source.incarnation.host.powered:
             return
-        loop, since = self._network.loop, self._retrying_since
+        loop = self._network.loop
+        since = self._retrying_since
         assert since is not None
         if self._blocked() or self._back in self._cuts:
             self._attempt += 1
@@ -218,11 +220,13 @@ class Pipe:
         self._retrying_since = None
         self._release()
         if self._credit:
-            credit, self._credit = self._credit, 0
+            credit = self._credit
+            self._credit = 0
             self._grant(credit)
 
     def _release(self) -> None:
-        held, self._held = self._held, []
+        held = self._held
+        self._held = []
         for segment in held:
             self._transmit(*segment)
 
@@ -328,7 +332,8 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             return
         if type(data) is not bytes:
             data = bytes(data)
-        network, loop = self._network, self._loop
+        network = self._network
+        loop = self._loop
         if self._tls:
             network.record("tx", f"{self.label} tls {len(data)}")
         else:
@@ -456,12 +461,14 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                 protocol.data_received(bytes(rest))
                 return
             room: Any = protocol.get_buffer(-1)
-            count, size = len(room), len(rest)
+            count = len(room)
+            size = len(rest)
             if not count:
                 raise RuntimeError("get_buffer() returned an empty buffer")
             if count >= size:
                 room[:size] = rest
-                count, rest = size, b""
+                count = size
+                rest = b""
             else:
                 room[:] = rest[:count]
                 rest = memoryview(rest)[count:]

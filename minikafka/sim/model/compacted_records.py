@@ -72,7 +72,8 @@ def _aborted(batches: Iterable[Batch]) -> dict[Offset, None]:
     pending: dict[int, list[Offset]] = {}
     for batch in batches:
         if batch.is_control:
-            marker, ended = decode_marker(batch), pending.pop(batch.producer_id, [])
+            marker = decode_marker(batch)
+            ended = pending.pop(batch.producer_id, [])
             if marker is not None and not marker.committed:
                 found.update(dict.fromkeys(ended))
         elif batch.is_transactional:

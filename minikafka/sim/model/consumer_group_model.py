@@ -131,7 +131,8 @@ class ConsumerGroupModel:
                 group.members.pop(record.member_id, None)
                 return
             group.members[record.member_id] = record.value
-            label, assigned = (record.member_id, record.value.epoch), record.value.assigned
+            label = (record.member_id, record.value.epoch)
+            assigned = record.value.assigned
             stood = tasks_of(assigned) if isinstance(assigned, AssignedTasks) else assigned
             group.stood.setdefault(label, []).append(stood)
 

@@ -148,12 +148,14 @@ class OffsetsModel:
 
     def fold(self, log: PartitionLog, end: Offset) -> None:
         """Apply the committed records up to `end`, read from a log that has them."""
-        start, self._folded = self._folded, end
+        start = self._folded
+        self._folded = end
         while start < end:
             batch = log.read(start, 1, end, at_least_one=True).batches[0]
             start = batch.next_offset
             if batch.is_control:
-                marker, ended = decode_marker(batch), self._pending.pop(batch.producer_id, [])
+                marker = decode_marker(batch)
+                ended = self._pending.pop(batch.producer_id, [])
                 for each in ended if marker is not None and marker.committed else ():
                     self._commit(*each)
             for record in () if batch.is_control else decode_records(batch):
@@ -259,12 +261,15 @@ class OffsetsModel:
             group.state, group.generation_id, now_ms, now_ms, longest_ms, longest_ms
         )
         if group.state is not seen.state or group.generation_id != seen.generation:
-            seen.since_ms, seen.join_ms = now_ms, longest_ms
+            seen.since_ms = now_ms
+            seen.join_ms = longest_ms
         is_new_generation = group.generation_id != seen.generation
         if is_new_generation:
-            seen.began_ms, seen.sync_ms = now_ms, longest_ms
+            seen.began_ms = now_ms
+            seen.sync_ms = longest_ms
             seen.sent.clear()
-        seen.state, seen.generation = group.state, group.generation_id
+        seen.state = group.state
+        seen.generation = group.generation_id
         former = seen.members
         seen.members = {}
         for member_id, member in group.members.items():

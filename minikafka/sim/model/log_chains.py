@@ -84,7 +84,8 @@ def _read(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
             return end, False
         if batch.base_offset != end:
             return end, False
-        end, rest = batch.next_offset, rest[size:]
+        end = batch.next_offset
+        rest = rest[size:]
     return end, True
 
 
@@ -166,7 +167,8 @@ class Chain:
 
     def restart(self, root: Offset, root_hash: int) -> None:
         """Start again at `root`, because a snapshot replaces the log below it."""
-        self.root, self.root_hash = root, root_hash
+        self.root = root
+        self.root_hash = root_hash
         self.entries.clear()
         self._base_offsets.clear()
         self._gone.clear()
@@ -213,10 +215,8 @@ class Chain:
 
         The batches that compaction removed stay entries, because the log still represents them.
         """
-        first, last = (
-            bisect_left(self._base_offsets, start),
-            bisect_left(self._base_offsets, end),
-        )
+        first = bisect_left(self._base_offsets, start)
+        last = bisect_left(self._base_offsets, end)
         self._gone.update(dict.fromkeys(self._base_offsets[first:last]))
         for offset in left:
             self._gone.pop(offset, None)

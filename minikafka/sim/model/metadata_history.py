@@ -130,7 +130,8 @@ def note_election(recorded: Recorded) -> None:
     applied this one. The function also stores a smaller number of replicas: fewer failures can
     then lose a record.
     """
-    record, change = recorded.record, recorded.change()
+    record = recorded.record
+    change = recorded.change()
     if change is None or not isinstance(record, PartitionChanged):
         return
     expected = recorded.model.find(record.topic_id, record.partition)

@@ -240,7 +240,8 @@ class PartitionModel:
         """Store the range that a replica's disk has lost, merged with its earlier losses."""
         before = self.losses.get(broker)
         if before is not None:
-            from_offset, end = min(before.from_offset, from_offset), max(before.end, end)
+            from_offset = min(before.from_offset, from_offset)
+            end = max(before.end, end)
         self.losses[broker] = Loss(broker, from_offset, end)
 
     def committed_below(self, offset: Offset) -> Entry | None:

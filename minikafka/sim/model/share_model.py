@@ -118,23 +118,29 @@ class ShareModel:
         if self.may_have_lost:
             return
         index = log.partition.partition
-        start, self._folded[index] = self._folded.get(index, 0), end
+        start = self._folded.get(index, 0)
+        self._folded[index] = end
         for record in _records(log, start, end):
             self._fold(record)
 
     def _fold(self, record: ShareRecord) -> None:
-        key, value = record.key, record.value
+        key = record.key
+        value = record.value
         if value is None:
             self.shares.pop(key, None)
             return
         share = self.of(key)
         if isinstance(value, StoredUpdate):
-            state_epoch, start = share.state_epoch, value.start_offset
+            state_epoch = share.state_epoch
+            start = value.start_offset
         else:
-            state_epoch, start = value.state_epoch, value.start_offset
+            state_epoch = value.state_epoch
+            start = value.start_offset
         if state_epoch > share.state_epoch:
             share.state_epoch = state_epoch
-            share.start_offset, share.states, share.deliveries = -1, {}, {}
+            share.start_offset = -1
+            share.states = {}
+            share.deliveries = {}
         if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
             # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0
@@ -151,7 +157,8 @@ class ShareModel:
     def _compare(
         self, record: ShareRecord, share: TrueShare, state_epoch: int, start: Offset
     ) -> None:
-        key, epoch = record.key, record.value.leader_epoch if record.value is not None else -1
+        key = record.key
+        epoch = record.value.leader_epoch if record.value is not None else -1
         if state_epoch < share.state_epoch:
             self.wrong.append(f"{key}: state epoch {state_epoch} follows {share.state_epoch}")
         if 0 <= epoch < share.leader_epoch:

@@ -81,20 +81,23 @@ class TransactionModel:
     def committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
         """Apply the committed records of `log` up to `end`, and yield a step for each."""
         index = log.partition.partition
-        start, self._ends[index] = self._ends.get(index, 0), end
+        start = self._ends.get(index, 0)
+        self._ends[index] = end
         while start < end and not self.may_have_lost:
             batch = log.read(start, 1, end, at_least_one=True).batches[0]
             start = batch.next_offset
             for record in () if batch.is_control else decode_records(batch):
                 found = decode_transaction(record.key, record.value)
                 if found is not None:
-                    step, now_ms = self._step(found), batch.max_timestamp_ms
+                    step = self._step(found)
+                    now_ms = batch.max_timestamp_ms
                     last_ms = self._used_ms.get(found.transactional_id, now_ms)
                     self._used_ms[found.transactional_id] = now_ms
                     yield step._replace(idle_ms=now_ms - last_ms)
 
     def _step(self, record: TransactionRecord) -> TransactionStep:
-        transactional_id, after = record.transactional_id, record.metadata
+        transactional_id = record.transactional_id
+        after = record.metadata
         before = self.known.get(transactional_id)
         if after is None:
             self.known.pop(transactional_id, None)

@@ -74,7 +74,8 @@ def _shortest_tail(
     items: Sequence[T], needed: Sequence[T], first_failing: FirstFailing[T]
 ) -> int:
     """Return how many of the last items fail together with those that are needed."""
-    passes, fails = -1, len(items)
+    passes = -1
+    fails = len(items)
     sizes = [0, *(1 << power for power in range(len(items).bit_length()))]
     while sizes := [size for size in dict.fromkeys(sizes) if passes < size < fails]:
         found = first_failing([[*needed, *items[len(items) - size :]] for size in sizes])
@@ -270,7 +271,8 @@ class _Search:
 
     def _sooner(self, test: WrittenTest) -> list[WrittenTest]:
         """Return tests that end soon after the failure, the shortest one first."""
-        failed_s, seconds = self.report.virtual_s, test.clients.get("seconds")
+        failed_s = self.report.virtual_s
+        seconds = test.clients.get("seconds")
         if seconds is None:
             faults = [each for each in test.faults if each.steps[0].seconds < failed_s]
             return [replace(test, faults=tuple(faults))]

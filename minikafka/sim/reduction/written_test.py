@@ -103,7 +103,8 @@ def _lines(source: _Source, before: str, after: str, depth: int) -> list[str]:
     line = f"{indent}{before}{source}{after}"
     if isinstance(source, str) or len(line) <= WIDTH or not source.parts:
         return [line]
-    first, last = f"{indent}{before}{source.head}", f"{indent}{source.tail}{after}"
+    first = f"{indent}{before}{source.head}"
+    last = f"{indent}{source.tail}{after}"
     is_call = len(source.head) > 1
     inner = ", ".join(f"{name}{part}" for name, part in source.parts)
     if is_call and len(indent) + len(_INDENT) + len(inner) <= WIDTH:

@@ -202,7 +202,8 @@ class Acked:
     def record(self, answer: Answer) -> None:
         """Store the records that a produce response acknowledges."""
         for partition, base_offset, data in acknowledged(answer):
-            index, acks = partition.topic_partition.partition, answer.request.acks
+            index = partition.topic_partition.partition
+            acks = answer.request.acks
             self._sent.append(_Sent(partition.topic_id, index, base_offset, data, acks))
 
     def records(self, topic: str, topic_id: TopicId, acks: int) -> list[Record]:

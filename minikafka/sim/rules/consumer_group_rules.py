@@ -255,7 +255,8 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
 
 def _classic_may_go(event: GroupEvent, known: SeenConsumer) -> bool:
     """Return True if a classic member has left, or may have missed one of its own timeouts."""
-    member, command = known.member, event.offsets.command
+    member = known.member
+    command = event.offsets.command
     classic = getattr(member, "classic", None)
     if classic is None:
         return False
@@ -308,7 +309,8 @@ def _silent_members_go(event: GroupEvent) -> str | None:
     for before, group in _changed(event):
         session_ms = _session_ms(event, group)
         for member_id, known in before.members.items():
-            member, silent_ms = group.members.get(member_id), event.now_ms - known.heard_ms
+            member = group.members.get(member_id)
+            silent_ms = event.now_ms - known.heard_ms
             if member is None or getattr(member, "classic", None) is not None:
                 continue
             if silent_ms > session_ms + LATE_MS:
@@ -348,10 +350,12 @@ def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
 @check("G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT)
 def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
     """The epoch and the partitions or tasks in a heartbeat response are already committed."""
-    request, response = answer.request, answer.response
+    request = answer.request
+    response = answer.response
     if response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
         return None
-    epoch, member_id = response["member_epoch"], response["member_id"]
+    epoch = response["member_epoch"]
+    member_id = response["member_id"]
     if epoch < 0:
         return None
     true = _truth(answer, request.group_id)
@@ -377,7 +381,8 @@ def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
         if true is None:
             continue
         for member in group["members"]:
-            label, shown = (member["member_id"], member["member_epoch"]), member["assignment"]
+            label = (member["member_id"], member["member_epoch"])
+            shown = member["assignment"]
             if _assigned(shown) not in true.stood.get(label, ()):
                 return Problem(
                     f"group {group_id}: {label[0]} is described in epoch {label[1]} with {shown}, "

@@ -30,7 +30,8 @@ def _accepted_isr_is_valid(answer: Answer) -> str | None:
             if result["error_code"]:
                 continue
             name = (topic["topic_id"], result["partition_index"])
-            wanted, epoch = asked[name], result["partition_epoch"]
+            wanted = asked[name]
+            epoch = result["partition_epoch"]
             accepted = answer.history.accepted.get((*name, epoch))
             if accepted is None or epoch == wanted.partition_epoch:
                 continue  # nothing was changed
@@ -118,7 +119,8 @@ def _producer_ids_are_given_once(answer: Answer) -> str | None:
     """No two blocks of producer ids have an id in common (KIP-730)."""
     if answer.response["error_code"]:
         return None
-    first, count = answer.response["producer_id_start"], answer.response["producer_id_len"]
+    first = answer.response["producer_id_start"]
+    count = answer.response["producer_id_len"]
     for other, length in answer.model.producer_blocks:
         if first < other + length and other < first + count:
             return (

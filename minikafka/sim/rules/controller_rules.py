@@ -136,7 +136,8 @@ def _reason(
     recorded: Recorded, name: str, old: PartitionImage, new: PartitionImage
 ) -> str | None:
     """Return the reason that permits an unclean election, or None."""
-    record, model = recorded.record, recorded.model
+    record = recorded.record
+    model = recorded.model
     assert isinstance(record, PartitionChanged)
     topic = recorded.settled.topic_names.get(record.topic_id, name.rpartition("-")[0])
     # Configs in this batch count, because they may have triggered the election.
@@ -237,7 +238,8 @@ def _note_joined(recorded: Recorded) -> None:
 
     The leader has verified the broker's log by then.
     """
-    change, record = recorded.change(), recorded.record
+    change = recorded.change()
+    record = recorded.record
     if change is None or not isinstance(record, PartitionChanged):
         return
     _, old, new = change
@@ -303,6 +305,7 @@ def memberships(image: MetadataImage, broker_id: BrokerId) -> Iterator[tuple[str
     """Yield the partitions that have a broker in their ISR or ELR: name, ISR, ELR."""
     for name, topic in sorted(image.topics.items()):
         for number, partition in enumerate(topic.partitions):
-            isr, elr = broker_id in partition.isr, broker_id in partition.elr
+            isr = broker_id in partition.isr
+            elr = broker_id in partition.elr
             if isr or elr:
                 yield f"{name}-{number}", isr, elr

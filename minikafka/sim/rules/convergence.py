@@ -206,7 +206,8 @@ def wrong_replicas(simulation: Simulation) -> Unmet | None:
         # Replicas compact at different times. Below the gaps only the newest values are equal.
         start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
         first_broker, first = present[0]
-        content, epochs = _content(first, start), _epochs(first, start)
+        content = _content(first, start)
+        epochs = _epochs(first, start)
         # One replica may have removed aborted records before a permitted loss took their marker.
         has_lost = partition.permitted_losses > 0 or partition.revived
         compacted = first.config.compacted and not has_lost

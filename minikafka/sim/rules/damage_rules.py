@@ -77,7 +77,8 @@ def _files_of_users_stay(event: ApplyEvent | Replica) -> str | None:
 @check("S8", "truncated")
 def _removed_records_are_set_aside(replica: Replica) -> str | None:
     """The batches that a truncation removes are still on the disk, unless they had expired."""
-    disk, expected = replica.model.files.get(replica.broker), replica.expected
+    disk = replica.model.files.get(replica.broker)
+    expected = replica.expected
     start = max(chain.log.log_start_offset for chain in expected.chains.values())
     removed = [entry for entry in replica.entries if entry.next_offset > start]
     if disk is None or expected.internal or not removed:
@@ -108,7 +109,9 @@ def _removed_records_are_set_aside(replica: Replica) -> str | None:
 @check("S9", "led")
 def _backup_does_not_lead(replica: Replica) -> str | None:
     """A broker with an old backup leads only with the committed records that other replicas have."""
-    expected, chain, model = replica.expected, replica.chain, replica.model
+    expected = replica.expected
+    chain = replica.chain
+    model = replica.model
     is_last_resort = expected.unclean_elections.get(replica.epoch) == LAST_KNOWN_LEADER
     if not is_last_resort or expected.may_have_lost or not model.is_restored(replica.broker):
         return None

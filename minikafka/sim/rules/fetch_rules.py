@@ -168,10 +168,12 @@ def _only_the_named_leader_responds(answer: Answer) -> str | None:
 
 
 def _not_named(answer: Answer, name: TopicPartition) -> str | None:
-    partition, broker = answer.broker.replicas.partition(name), answer.broker
+    partition = answer.broker.replicas.partition(name)
+    broker = answer.broker
     if partition is None or partition.internal or partition.leader is None:
         return None
-    state, epoch = broker.image.partition(name), partition.leader.leader_epoch
+    state = broker.image.partition(name)
+    epoch = partition.leader.leader_epoch
     if state is None or (state.leader, state.leader_epoch) == (broker.node_id, epoch):
         return None
     return (

@@ -125,7 +125,8 @@ class InvariantObserver:
         """Add new batches to the model and check them."""
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
-        before, had_any = chain.end, bool(chain.entries)
+        before = chain.end
+        had_any = bool(chain.entries)
         self._note(log, expected, chain, batches, self._leaders_chain(log, expected))
         if had_any and misses(expected.forgotten, batches, before, chain.end):
             expected.revived = True
@@ -160,7 +161,8 @@ class InvariantObserver:
         removed = chain.cut(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
             # A snapshot replaces the previous log, and may reach beyond it.
-            start, source = log.log_end_offset, self._leaders_chain(log, expected)
+            start = log.log_end_offset
+            source = self._leaders_chain(log, expected)
             chain.restart(start, expected.root_hash(start, source))
         self._run("truncated", self._replica(log, expected, chain, removed, old_end))
 
@@ -193,7 +195,8 @@ class InvariantObserver:
         broker = self._broker
         if broker is None or not broker.config.metadata_apply_delay_ms:
             return
-        known, end = self._model.image or broker.image, log.high_watermark
+        known = self._model.image or broker.image
+        end = log.high_watermark
         if known.offset < end:
             batches = list(committed_batches(log, known.offset, end))
             records = [decode_record(each) for batch in batches for each in batch.payloads]
@@ -201,7 +204,9 @@ class InvariantObserver:
 
     def _replay(self, log: PartitionLog, expected: PartitionModel, *, is_lossy: bool) -> None:
         """Apply and check the newly committed records of a coordinator's partition."""
-        model, topic, end = self._model, log.partition.topic, expected.true_watermark
+        model = self._model
+        topic = log.partition.topic
+        end = expected.true_watermark
         if topic == OFFSETS_TOPIC:
             model.groups.committed(log, end, may_have_lost=is_lossy)
         elif topic == SHARE_STATE_TOPIC:
@@ -224,7 +229,8 @@ class InvariantObserver:
     ) -> None:
         """Check a compaction of the segments `sources`."""
         expected = self._model.partition(log)
-        start, end = sources[0].base_offset, sources[-1].next_offset
+        start = sources[0].base_offset
+        end = sources[-1].next_offset
         expected.compacted_below = max(expected.compacted_below, end)
         chain = expected.chains[self._id]
         chain.thin(start, end, [batch.base_offset for batch in batches])
@@ -288,7 +294,8 @@ class InvariantObserver:
         self._learn(self._broker, image, delta)
 
     def _learn(self, broker: Broker, image: MetadataImage, delta: MetadataDelta) -> None:
-        known, model = self._model.image, self._model
+        known = self._model.image
+        model = self._model
         newest = known is None or image.offset > known.offset
         if newest:
             model.image = image

@@ -51,7 +51,8 @@ def _gapless_offsets(replica: Replica) -> str | None:
                 f"broker {replica.broker} appended offset {entry.base_offset} of epoch "
                 f"{entry.epoch} after offset {end} of epoch {epoch} in {replica.expected.name}"
             )
-        end, epoch = entry.next_offset, entry.epoch
+        end = entry.next_offset
+        epoch = entry.epoch
     return None
 
 
@@ -60,7 +61,8 @@ def _committed_prefix_agreement(replica: Replica) -> str | None:
     """Below its high watermark, a replica's log equals the committed log."""
     if not replica.leads and not _follows(replica):
         return None
-    expected, watermark = replica.expected, replica.log.high_watermark
+    expected = replica.expected
+    watermark = replica.log.high_watermark
     agreed = expected.committed_below(watermark)
     if agreed is not None and not replica.chain.holds(agreed):
         return Problem(
@@ -79,7 +81,8 @@ def _follows(replica: Replica) -> bool:
 
     The metadata log and replicas with a disk loss do not count.
     """
-    partition, expected = replica.partition, replica.expected
+    partition = replica.partition
+    expected = replica.expected
     follower = None if partition is None else partition.follower
     return (
         follower is not None
@@ -109,7 +112,8 @@ def _leader_watermark_never_falls(replica: Replica) -> str | None:
     """In one leader epoch the leader's high watermark only grows."""
     if not replica.leads:
         return None
-    watermarks, epoch = replica.expected.watermarks, replica.log.last_epoch
+    watermarks = replica.expected.watermarks
+    epoch = replica.log.last_epoch
     watermark = replica.log.high_watermark
     highest = watermarks.get(epoch, -1)
     watermarks[epoch] = max(highest, watermark)
@@ -130,7 +134,8 @@ def _leader_completeness(replica: Replica) -> str | None:
     or (ii) for the last known leader, if min.insync.replicas replicas have shut down uncleanly
     since the record was committed. The value at the time of the commit counts.
     """
-    expected, chain = replica.expected, replica.chain
+    expected = replica.expected
+    chain = replica.chain
     if expected.unclean_epoch is not None and replica.epoch >= expected.unclean_epoch:
         expected.unclean_epoch = None
         expected.forget_lacking(chain, replica.epoch)
@@ -181,7 +186,8 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
     In the metadata log it may remove records that were committed in a later epoch than the
     node's own.
     """
-    expected, living = replica.expected, replica.model.brokers.get(replica.broker)
+    expected = replica.expected
+    living = replica.model.brokers.get(replica.broker)
     if not replica.entries or expected.disk_lost(replica.broker, replica.entries[0]):
         return None
     first = replica.entries[0]
@@ -219,7 +225,8 @@ def _note_deletion(answer: Answer) -> None:
 @check("R22", "led")
 def _deleted_records_stay_deleted(replica: Replica) -> str | None:
     """A new leader does not start below a deletion that was confirmed while it was in sync."""
-    expected, start = replica.expected, replica.log.log_start_offset
+    expected = replica.expected
+    start = replica.log.log_start_offset
     confirmed, losses = expected.deleted_below.get(replica.broker, (0, 0))
     if start >= confirmed or expected.may_have_lost or losses < replica.chain.disk_losses:
         return None
@@ -333,7 +340,8 @@ def _recovered_batches_are_valid(opened: OpenEvent) -> str | None:
 @check("S3", "opened")
 def _written_batches_survive_a_restart(opened: OpenEvent) -> str | None:
     """A process that ends loses nothing it has written, unless its disk does."""
-    old, chain = opened.old, opened.chain
+    old = opened.old
+    chain = opened.chain
     if old is not None and chain.end < old.end and chain.disk_losses == old.disk_losses:
         return (
             f"broker {opened.broker} had written {opened.expected.name} up to {old.end}, "

@@ -22,14 +22,17 @@ def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
     The ELR is empty while the ISR has min.insync.replicas members (KIP-966). The configs and
     the replicas at the time of the record count.
     """
-    record, image = recorded.record, recorded.after
+    record = recorded.record
+    image = recorded.after
     if not isinstance(record, (PartitionCreated, PartitionChanged)):
         return None
     topic = image.topic_by_id(record.topic_id)
     if topic is None:
         return None
     partition = topic.partitions[record.partition]
-    isr, elr, replicas = partition.isr, partition.elr, partition.replicas
+    isr = partition.isr
+    elr = partition.elr
+    replicas = partition.replicas
     enough = min(
         image.topic_config(topic.name).min_insync_replicas, len(topic.partitions[0].replicas)
     )
@@ -62,7 +65,8 @@ def _isr_is_alive(applied: ApplyEvent) -> str | None:
 
 def _looked_at(applied: ApplyEvent) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     """Yield the partitions that changed; all partitions if a broker changed."""
-    image, delta = applied.image, applied.delta
+    image = applied.image
+    delta = applied.delta
     names = delta.partitions_changed
     if delta.brokers_changed:
         names = image.everything().partitions_changed

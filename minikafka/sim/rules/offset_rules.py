@@ -55,9 +55,11 @@ def _partitions_have_one_owner(answer: Answer) -> str | None:
     responder = _synced(answer)
     if responder is None:
         return None
-    request, assignment = answer.request, bytes(answer.response["assignment"])
+    request = answer.request
+    assignment = bytes(answer.response["assignment"])
     instance_id = optional(request, "group_instance_id", None)
-    member, generation = instance_id or request.member_id, request.generation_id
+    member = instance_id or request.member_id
+    generation = request.generation_id
     history = responder.offsets.history(request.group_id)
     where = f"group {request.group_id}, generation {generation}: {member}"
     if history.given.setdefault((generation, member), assignment) != assignment:
@@ -103,7 +105,8 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     Static members are exempt: one that rejoins gets the previous leader, whose list has its
     previous member id.
     """
-    request, response = answer.request, answer.response
+    request = answer.request
+    response = answer.response
     if response["error_code"] != ErrorCode.NONE:
         return None
     responder = responder_of(answer, request.group_id)
@@ -129,10 +132,12 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
 @check("G16", "answered", ApiKey.JOIN_GROUP)
 def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
     """A member with a changed subscription gets a new generation, whose leader receives it."""
-    request, response = answer.request, answer.response
+    request = answer.request
+    response = answer.response
     if response["error_code"] != ErrorCode.NONE:
         return None
-    responder, generation = responder_of(answer, request.group_id), response["generation_id"]
+    responder = responder_of(answer, request.group_id)
+    generation = response["generation_id"]
     if responder is None or not response["leader"]:  # a group of the consumer protocol has none
         return None
     [own] = {
@@ -159,7 +164,8 @@ def _coordinators_begin_with_the_true_offsets(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
-    found, true = event.groups.coordinator.offsets(), event.offsets.folded()
+    found = event.groups.coordinator.offsets()
+    true = event.offsets.folded()
     if found == true:
         return None
     label = next(each for each in (*true, *found) if found.get(each) != true.get(each))
@@ -204,7 +210,8 @@ def _as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
 @check("G4", "coordinated")
 def _answers_wait_for_the_log(event: GroupEvent) -> str | None:
     """A successful response waits until the log is committed up to its decision."""
-    answer, log = event.answer, event.groups.partition.log
+    answer = event.answer
+    log = event.groups.partition.log
     if answer is None or not answer.done or log.high_watermark >= log.log_end_offset:
         return None
     try:

@@ -42,13 +42,16 @@ class _Producer:
         if batch.is_control and marker is None:
             return
         if batch.producer_epoch != self.epoch:
-            self.epoch, self.batches = batch.producer_epoch, []
+            self.epoch = batch.producer_epoch
+            self.batches = []
         self.last_offset = batch.last_offset
         if marker is not None:
-            self.coordinator_epoch, self.opened = marker.coordinator_epoch, None
+            self.coordinator_epoch = marker.coordinator_epoch
+            self.opened = None
             self.marker_offset = batch.base_offset
             return
-        first, last = batch.base_sequence, _last_sequence(batch)
+        first = batch.base_sequence
+        last = _last_sequence(batch)
         kept = (first, last, batch.base_offset, batch.last_offset, batch.max_timestamp_ms)
         self.batches = [*self.batches[1 - WINDOW :], kept]
         if batch.is_transactional and self.opened is None:
@@ -93,7 +96,8 @@ def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
 
     As in Kafka, a leader then no longer knows the epochs of the producer and of its coordinator.
     """
-    model, later = replica.model, batch
+    model = replica.model
+    later = batch
     for each in earlier_batches(replica.log, batch):
         is_open = each.is_transactional and not each.is_control
         if model.image is not None and model.forgets_producers and not is_open:
@@ -180,7 +184,8 @@ def _wrong_producers(
     if expected.given_up:
         return None
     start = max(log.log_start_offset, log.gaps_below)
-    in_log, known = _folded(log.batches()), log.producers.entries
+    in_log = _folded(log.batches())
+    known = log.producers.entries
     for producer_id, entry in known.items():
         logged = in_log.get(producer_id, _Producer())
         have = _Producer(
@@ -217,8 +222,10 @@ def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
     for partition, base_offset, data in acknowledged(answer):
         if len(data) < HEADER_BYTES:
             continue
-        sent, log = Batch(data), partition.log
-        expected, leader = answer.model.partition(log), partition.leader
+        sent = Batch(data)
+        log = partition.log
+        expected = answer.model.partition(log)
+        leader = partition.leader
         late = leader is None or leader.leader_epoch < expected.generation
         if sent.producer_id < 0 or late or log.config.compacted:
             continue

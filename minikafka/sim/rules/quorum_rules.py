@@ -65,10 +65,12 @@ def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
 
     The last record below the high watermark is from the leader's own epoch.
     """
-    expected, living = replica.expected, replica.model.brokers.get(replica.broker)
+    expected = replica.expected
+    living = replica.model.brokers.get(replica.broker)
     if not expected.internal or replica.epoch < 0 or living is None:
         return None
-    watermark, voters = replica.log.high_watermark, living.quorum.machine.voter_set
+    watermark = replica.log.high_watermark
+    voters = living.quorum.machine.voter_set
     holders = [voter.voter_id for voter in voters if _held(replica, voter) >= watermark]
     if len(holders) < majority_count(voters.ids):
         return (
@@ -102,7 +104,8 @@ def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
     known[machine.node_id] = max(known.get(machine.node_id, 0), machine.epoch)
     if granted is None or granted.pre_vote:
         return None
-    voter, epoch = machine.node_id, granted.replica_epoch
+    voter = machine.node_id
+    epoch = granted.replica_epoch
     given = answer.model.votes.setdefault((voter, epoch), granted.replica_id)
     if given != granted.replica_id:
         return f"node {voter} votes for {given} and {granted.replica_id} in epoch {epoch}"
@@ -147,7 +150,8 @@ def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
             f"node {machine.node_id} grants a pre-vote to {granted.replica_id} while it is "
             f"{machine.role.value} in epoch {machine.epoch}"
         )
-    node, stored = machine.node_id, machine.stored_state()
+    node = machine.node_id
+    stored = machine.stored_state()
     given = answer.model.votes.get((node, stored.epoch))
     if stored.voted_id == granted.replica_id != given:
         return f"node {node} has stored a pre-vote for {granted.replica_id}: {stored}"
@@ -165,7 +169,8 @@ def _voters_change_one_at_a_time(replica: Replica) -> str | None:
     if not replica.expected.internal or living is None:
         return None
     machine = living.quorum.machine
-    leadership, history = machine.leadership, machine.history
+    leadership = machine.leadership
+    history = machine.history
     if leadership is None or machine.log is not replica.log:
         return None
     for offset, voters in _new_voters(replica):
@@ -195,7 +200,8 @@ def _new_voters(replica: Replica) -> Iterator[tuple[Offset, VoterSet]]:
 @check("K17", "watermark")
 def _voters_are_those_of_the_log(replica: Replica) -> str | None:
     """A node uses the last voters in its log, whether they are committed or not (KIP-853)."""
-    living, records = replica.model.brokers.get(replica.broker), replica.model.voter_records
+    living = replica.model.brokers.get(replica.broker)
+    records = replica.model.voter_records
     if not replica.expected.internal or living is None:
         return None
     machine = living.quorum.machine
@@ -221,7 +227,8 @@ def _snapshot_matches_its_records(made: SnapshotEvent) -> str | None:
 
     It contains the state of the committed records below its end.
     """
-    snapshot, log = made.snapshot, made.broker.quorum.machine.log
+    snapshot = made.snapshot
+    log = made.broker.quorum.machine.log
     broker = made.broker.node_id
     if not log.log_start_offset <= snapshot.end_offset <= log.high_watermark:
         return f"broker {broker} writes {snapshot} of {log}"
@@ -243,7 +250,8 @@ def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
     living = replica.model.brokers.get(replica.broker)
     if not replica.expected.internal or living is None:
         return None
-    machine, start = living.quorum.machine, replica.log.log_start_offset
+    machine = living.quorum.machine
+    start = replica.log.log_start_offset
     if machine.log is not replica.log or not start:
         return None
     earliest = machine.snapshots.earliest

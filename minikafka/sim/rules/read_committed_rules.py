@@ -55,7 +55,8 @@ def scan_transactions(log: PartitionLog) -> ScannedTransactions:
         if not batch.is_control:
             started.setdefault(batch.producer_id, batch.base_offset)
             continue
-        marker, first = decode_marker(batch), started.pop(batch.producer_id, None)
+        marker = decode_marker(batch)
+        first = started.pop(batch.producer_id, None)
         if marker is not None:
             found.markers.append((batch.producer_id, batch.base_offset, marker.committed))
         if marker is None or first is None:
@@ -120,7 +121,8 @@ def _aborted_transactions_are_listed(answer: Answer) -> str | None:
         if end is None:
             continue
         start = _batches(result)[0].base_offset
-        found, listed = scan_transactions(partition.log), result.aborted_transactions or []
+        found = scan_transactions(partition.log)
+        listed = result.aborted_transactions or []
         # Compaction or retention may have removed the first batches of a listed transaction, or all.
         whole_from = max(partition.log.gaps_below, partition.log.segments[0].base_offset)
         thinned = {each: found.abort_after(*each) for each in listed if each[1] < whole_from}

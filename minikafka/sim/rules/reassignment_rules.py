@@ -19,11 +19,13 @@ _Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, Partiti
 
 
 def _steps(applied: ApplyEvent) -> Iterator[_Step]:
-    before, model = applied.before, applied.model
+    before = applied.before
+    model = applied.model
     if before is None:
         return
     for name in applied.delta.partitions_changed:
-        old, new = before.partition(name), applied.image.partition(name)
+        old = before.partition(name)
+        new = applied.image.partition(name)
         topic = applied.image.topics.get(name.topic)
         known = before.topics.get(name.topic)
         if old is None or new is None or topic is None or known is None:

@@ -43,7 +43,8 @@ def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
     """Every member of ISR and ELR has the records that the high watermark passes."""
     if not replica.leads or replica.expected.internal:
         return None
-    expected, log = replica.expected, replica.log
+    expected = replica.expected
+    log = replica.log
     state = replica.model.state(log.topic_id, log.partition.partition)
     reached = replica.chain.between(replica.before, log.high_watermark)
     if state is None or not reached:
@@ -92,7 +93,8 @@ def _candidate_without(
 
 def _current(replica: Replica) -> tuple[PartitionLeader, PartitionImage] | None:
     """Return the leader and the committed partition state; None if their epochs differ."""
-    partition, log = replica.partition, replica.log
+    partition = replica.partition
+    log = replica.log
     leader = None if partition is None else partition.leader
     state = replica.model.state(log.topic_id, log.partition.partition)
     if leader is None or state is None or replica.expected.internal:
@@ -156,7 +158,9 @@ def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
 
     It moves only while the ISR has at least min.insync.replicas members.
     """
-    partition, expected, log = replica.partition, replica.expected, replica.log
+    partition = replica.partition
+    expected = replica.expected
+    log = replica.log
     leader = None if partition is None else partition.leader
     if leader is None or expected.internal or not replica.leads:
         return None
@@ -194,7 +198,8 @@ def _lacks_after_its_loss(
     replica: Replica, leader: PartitionLeader, member: BrokerId, entry: Entry
 ) -> bool:
     """Return True if a member lacks an entry although its latest process has fetched."""
-    progress, chain = leader.progress.get(member), replica.expected.chains.get(member)
+    progress = leader.progress.get(member)
+    chain = replica.expected.chains.get(member)
     return (
         progress is not None
         and chain is not None
@@ -205,7 +210,8 @@ def _lacks_after_its_loss(
 
 def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) -> str | None:
     """A member's position comes from its registered process, or from a newer one."""
-    partition, living = replica.partition, replica.model.brokers.get(replica.broker)
+    partition = replica.partition
+    living = replica.model.brokers.get(replica.broker)
     if partition is None or living is None:
         return None
     for member in leader.maximal_isr:
@@ -227,7 +233,9 @@ def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) 
 @check("R9", "isr")
 def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     """A new ISR member has all records up to the high watermark and the epoch's start."""
-    change, leader, expected = event.change, event.leader, event.expected
+    change = event.change
+    leader = event.leader
+    expected = event.expected
     if change is None or leader.leader_epoch < expected.generation:
         return None  # an unclean election has ended this leader's history
     own = expected.chains[event.broker]
@@ -268,7 +276,9 @@ def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
 @check("R10", "isr")
 def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
     """The leader removes a follower exactly if it was behind for replica.lag.time.max.ms."""
-    leader, change, log = event.leader, event.change, event.leader.log
+    leader = event.leader
+    change = event.change
+    log = event.leader.log
     ends = event.expected.ends.setdefault(leader.leader_epoch, [])
     epochs = {member: progress.broker_epoch for member, progress in leader.progress.items()}
     ends.append((event.now_ms, log.log_end_offset, epochs))
@@ -282,7 +292,8 @@ def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
         progress = leader.progress.get(member)
         if progress is None:
             continue
-        end, lag_ms = progress.log_end_offset, event.now_ms - progress.last_caught_up_ms
+        end = progress.log_end_offset
+        lag_ms = event.now_ms - progress.last_caught_up_ms
         if member not in kept and (end >= log.log_end_offset or lag_ms <= leader.lag_max_ms):
             return (
                 f"broker {event.broker} removes broker {member} from the ISR of "
@@ -306,14 +317,16 @@ def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
 @check("R10", "isr")
 def _isr_is_what_was_recorded(event: IsrConsidered) -> str | None:
     """A leader's ISR changes only with a record of the controller."""
-    living, leader = event.model.brokers[event.broker], event.leader
+    living = event.model.brokers[event.broker]
+    leader = event.leader
     return _unrecorded(event.expected, living.image.partition(leader.log.partition), leader)
 
 
 @check("R10", "watermark")
 def _isr_that_counts_was_recorded(replica: Replica) -> str | None:
     """The ISR that moves the high watermark is the one that the controller has recorded."""
-    partition, living = replica.partition, replica.model.brokers.get(replica.broker)
+    partition = replica.partition
+    living = replica.model.brokers.get(replica.broker)
     if partition is None or partition.leader is None or living is None or partition.internal:
         return None
     state = living.image.partition(partition.topic_partition)
@@ -350,13 +363,15 @@ def _nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
 @check("R17", "appended")
 def _followers_take_over_their_leaders_log(replica: Replica) -> str | None:
     """A follower appends only batches that its leader has, in that leader epoch."""
-    partition, expected = replica.partition, replica.expected
+    partition = replica.partition
+    expected = replica.expected
     follower = None if partition is None else partition.follower
     if follower is None or expected.internal or not replica.entries:
         return None
     if not _leads_in(replica.model, replica, follower.leader_id, follower.leader_epoch):
         return None
-    last, own = replica.entries[-1], expected.chains[follower.leader_id]
+    last = replica.entries[-1]
+    own = expected.chains[follower.leader_id]
     if own.holds(last) and last.epoch <= follower.leader_epoch:
         return None
     return (

@@ -258,7 +258,8 @@ def _acknowledgements_are_committed(answer: Answer) -> str | None:
 
 def share_acknowledgements(answer: Answer) -> Iterator[tuple[ShareKey, Offset, int]]:
     """Yield key, offset and type of each acknowledgement that a response confirms."""
-    request, response = answer.request, answer.response
+    request = answer.request
+    response = answer.response
     if response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
         return
     codes = _codes(answer.api_key, response)

@@ -36,7 +36,8 @@ _FOLLOWS = {
 @check("T1", "transacted")
 def _states_follow_each_other(step: TransactionEvent) -> str | None:
     """The committed states of a transactional id follow the valid transitions."""
-    before, after = step.before, step.after
+    before = step.before
+    after = step.after
     if before is None:
         begins = after is None or after.state is _S.EMPTY
         return None if begins else f"{step.transactional_id} starts with the state {after}"
@@ -60,7 +61,8 @@ def _commits_are_asked_for(step: TransactionEvent) -> str | None:
 @check("T11", "transacted")
 def _forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
     """An abort that the producer did not request increases its epoch (KAFKA-6119)."""
-    before, after = step.before, step.after
+    before = step.before
+    after = step.after
     if step.asked or after is None or before is None or after.state is not _S.PREPARE_ABORT:
         return None
     if after.producer_epoch > before.producer_epoch:
@@ -74,7 +76,8 @@ def _epochs_never_fall(step: TransactionEvent) -> str | None:
 
     So a fenced producer stays fenced, and a record that was never written uses up no epoch.
     """
-    before, after = step.before, step.after
+    before = step.before
+    after = step.after
     if before is None or after is None or before.producer_id != after.producer_id:
         return None
     # A new producer gets the next epoch. A retry may get the same epoch (KIP-360).
@@ -86,7 +89,9 @@ def _epochs_never_fall(step: TransactionEvent) -> str | None:
 @check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
 def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
     """InitProducerId returns only an epoch that is committed with no transaction open."""
-    request, response, transactions = answer.request, answer.response, answer.model.transactions
+    request = answer.request
+    response = answer.response
+    transactions = answer.model.transactions
     if response["error_code"] or not request.transactional_id or transactions.may_have_lost:
         return None
     identity = response["producer_id"], response["producer_epoch"]
@@ -181,7 +186,8 @@ def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
     batch = _appended(replica)
     if batch is None or batch.is_control:
         return None
-    transactions, place = replica.model.transactions, replica.log.partition
+    transactions = replica.model.transactions
+    place = replica.log.partition
     known = transactions.owner(batch.producer_id)
     where = f"{replica.expected.name}: {batch!r} is appended"
     if known is None or place not in known.topic_partitions:
@@ -209,7 +215,9 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None)
 @check("T3", "transacted")
 def _transactions_end_everywhere(step: TransactionEvent) -> str | None:
     """A complete transaction's marker is its producer's last batch in each partition."""
-    before, after, model = step.before, step.after, step.model
+    before = step.before
+    after = step.after
+    model = step.model
     if before is None or after is None or before.state not in PREPARED:
         return None
     decided = model.transactions.decided.get((before.producer_id, before.producer_epoch))

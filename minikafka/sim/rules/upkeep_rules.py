@@ -12,7 +12,8 @@ from minikafka.sim.rules.subjects import Problem
 @check("S5", "upkept")
 def _retention_takes_only_what_is_too_much(event: MaintenanceEvent) -> str | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
-    log, before = event.before.log, event.before
+    log = event.before.log
+    before = event.before
     config = log.config
     if not config.deleted or config.compacted:
         return None  # clients delete records of compacted topics, too
@@ -40,7 +41,8 @@ def _producers_are_forgotten_when_they_are_silent(event: MaintenanceEvent) -> st
 
     A producer with an open transaction does not expire.
     """
-    log, before = event.before.log, event.before
+    log = event.before.log
+    before = event.before
     for producer_id, (last_ms, is_open) in before.producers.items():
         if producer_id in log.producers.entries:
             continue

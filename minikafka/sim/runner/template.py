@@ -98,7 +98,8 @@ class _Template:
     """The template of this process."""
 
     def __init__(self, variables: dict[str, str], simulates: bool) -> None:
-        self.variables, self.simulates = variables, simulates
+        self.variables = variables
+        self.simulates = simulates
         self.control, theirs = socket.socketpair()
         with theirs:
             self.process = subprocess.Popen(

@@ -212,7 +212,8 @@ class _Stream:
         if len(self.pieces) > 1:
             data = b"".join(self.pieces)
         frames = []
-        position, size = 0, len(data)
+        position = 0
+        size = len(data)
         while True:
             self.needed = LENGTH_BYTES
             if size - position < LENGTH_BYTES:
@@ -315,7 +316,8 @@ class _Reader:
             except _NoFrameError:
                 connection.is_kafka = False
                 for left in connection.streams:
-                    left.pieces, left.have = [], 0
+                    left.pieces = []
+                    left.have = 0
         self._lines.append(_Line(event.at_ns, f"{way}  {len(event.data)} bytes"))
 
 

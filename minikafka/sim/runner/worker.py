@@ -209,7 +209,8 @@ def run_seed(
     wall_limit_s: float,
 ) -> NoReturn:
     """Run one seed within its time limit, send the report, and exit without any cleanup."""
-    alarms, began_s = 0, _processor_s()
+    alarms = 0
+    began_s = _processor_s()
 
     def leave(report: Report) -> NoReturn:
         end_alarms()

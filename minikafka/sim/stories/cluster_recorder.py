@@ -323,7 +323,8 @@ class ClusterRecorder:
 
     def _shared(self, answer: Answer) -> None:
         """Record the records that a member of a share group acquires, accepts or rejects."""
-        request, names = answer.request, answer.broker.image.topic_names
+        request = answer.request
+        names = answer.broker.image.topic_names
         member = {"name": request.group_id, "text": _members([request.member_id], "")}
         for key, offset, kind in share_acknowledgements(answer):
             if key.topic_id in names and kind in ENDING_TYPES:

@@ -179,7 +179,8 @@ def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
 
 def _first_of_outage(own: Sequence[ClusterStep]) -> int:
     """Return the index of the crash or halt after which a broker never worked again."""
-    first, index = max(len(own) - 1, 0), len(own) - 1
+    first = max(len(own) - 1, 0)
+    index = len(own) - 1
     while index >= 0:
         kind = own[index].kind
         if kind in _ENDS:
@@ -255,7 +256,8 @@ class _OfRecord:
         if step.kind == "stored":
             return -1  # the story begins here
         if step.kind == "delivered":
-            first, self._delivered = not self._delivered, True
+            first = not self._delivered
+            self._delivered = True
             return 1 if first else None
         return 1 if step.kind in ("copied", "committed", "given") else 0
 

@@ -189,7 +189,8 @@ def verdict_sentence(name: str, text: str, subject: Subject) -> str:
 
 
 def _words(subject: Subject) -> dict[str, str]:
-    partition, offset = subject.partition, subject.offset
+    partition = subject.partition
+    offset = subject.offset
     record = "a record" if partition is None else f"a record of {partition}"
     if partition is not None and offset >= 0:
         record = f"{partition}@{offset}"

@@ -58,7 +58,9 @@ class ConnectionFactory(web.Server):
             access_log=None,
             logger=logger,
         )
-        self._answer, self.refusal, self._limits = handler, refusal, limits
+        self._answer = handler
+        self.refusal = refusal
+        self._limits = limits
         self._read_only_paths = read_only_paths
         self._silent: dict[object, asyncio.TimerHandle] = {}
         self._reading: dict[object, asyncio.Task[None]] = {}

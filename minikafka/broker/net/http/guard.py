@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     # The functions import their modules, so that the start of a cluster does not wait for them.
     from ipaddress import IPv4Address, IPv6Address
 
-FORBIDDEN, UNAUTHORIZED = 403, 401
+FORBIDDEN = 403
+UNAUTHORIZED = 401
 _ANY = ("*", "*/*", "application/*")
 _RANGES_MAX = 50
 

@@ -37,10 +37,8 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
     Raises:
         ConfigError: the store cannot be read.
     """
-    key, chain = (
-        configs.text("ssl.keystore.key"),
-        configs.text("ssl.keystore.certificate.chain"),
-    )
+    key = configs.text("ssl.keystore.key")
+    chain = configs.text("ssl.keystore.certificate.chain")
     key_password = configs.text("ssl.key.password")
     if key and not chain:
         raise ConfigError(

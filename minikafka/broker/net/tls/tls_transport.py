@@ -36,7 +36,8 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         on_open: Callable[[ssl.SSLObject], None],
     ) -> None:
         super().__init__()
-        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self._incoming = ssl.MemoryBIO()
+        self._outgoing = ssl.MemoryBIO()
         self._tls = context.wrap_bio(self._incoming, self._outgoing, server_side=True)
         self._connection = connection
         self._on_open = on_open

@@ -57,7 +57,8 @@ class _Join:
 
     def add(self, member_id: str) -> Decision[None]:
         """Add a new member and start a rebalance."""
-        command, group = self.command, self.group
+        command = self.command
+        group = self.group
         member = ClassicGroupMember(
             member_id,
             command.group_instance_id,
@@ -126,7 +127,9 @@ def join_group(
 
 def _first_record(join: _Join) -> Decision[None]:
     """Return the record of a new group, if joining did not write one."""
-    table, group, answer = join.table, join.group, join.answer
+    table = join.table
+    group = join.group
+    answer = join.answer
     stored = StoredGroup("", 0, None, None, group.state_timestamp_ms, ())
 
     def on_commit(error: ErrorCode, now: Moment) -> None:
@@ -163,7 +166,9 @@ def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
 
 
 def _join_new(join: _Join) -> Decision[None]:
-    command, group, table = join.command, join.group, join.table
+    command = join.command
+    group = join.group
+    table = join.table
     if group.state is GroupState.DEAD:
         return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER)
     if not group.supports(command.protocol_type, command.protocols):
@@ -200,7 +205,8 @@ def _expire_pending(
 
 
 def _join_known(join: _Join) -> Decision[None]:
-    command, group = join.command, join.group
+    command = join.command
+    group = join.group
     member_id = command.member_id
     if group.state is GroupState.DEAD:
         return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, member_id)
@@ -249,7 +255,9 @@ def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None
     The new member id replaces the old id. In a stable group the member keeps the assignment,
     and there is no rebalance.
     """
-    table, group, now = join.table, join.group, join.now
+    table = join.table
+    group = join.group
+    now = join.now
     old_id = group.static_members[instance_id]
     old = group.members[old_id]
     old_leader = group.leader
@@ -271,7 +279,8 @@ def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None
 def _store_static(
     join: _Join, old: ClassicGroupMember, member: ClassicGroupMember, old_leader: str | None
 ) -> Decision[None]:
-    group, command = join.group, join.command
+    group = join.group
+    command = join.command
     assignment = {each.member_id: each.assignment for each in group.members.values()}
 
     def on_commit(error: ErrorCode, now: Moment) -> None:
@@ -305,7 +314,8 @@ def _put_back(
     instance_id = old.group_instance_id
     assert instance_id is not None
     generation = generation_answer(group, UNKNOWN_MEMBER)
-    waiting, member.awaiting_join = member.awaiting_join, None
+    waiting = member.awaiting_join
+    member.awaiting_join = None
     restored = group.replace_static(instance_id, member.member_id, old.member_id)
     restored.protocols = old.protocols
     restored.rebalance_timeout_ms = old.rebalance_timeout_ms

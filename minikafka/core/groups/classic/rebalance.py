@@ -143,7 +143,8 @@ def generation_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
 
 def _schedule_sync(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
     """Remove members that do not send SyncGroup in time, or all others would wait (KAFKA-12890)."""
-    group_id, generation_id = group.group_id, group.generation_id
+    group_id = group.group_id
+    generation_id = group.generation_id
 
     def expire(then: Moment) -> Decision[None]:
         current = table.groups.get(group_id)
@@ -202,7 +203,8 @@ def expect_heartbeat(
     timeout_ms: int | None = None,
 ) -> None:
     """Restart the session timeout of a member, or another timeout."""
-    group_id, member_id = group.group_id, member.member_id
+    group_id = group.group_id
+    member_id = member.member_id
 
     def expire(then: Moment) -> Decision[None]:
         current = table.groups.get(group_id)

@@ -47,7 +47,8 @@ from minikafka.core.groups.state.consumer_group import (
 )
 from minikafka.core.groups.state.group_table import GroupTable
 
-_JOIN, _SYNC = "member-join", "member-sync"
+_JOIN = "member-join"
+_SYNC = "member-sync"
 
 
 def join_mixed(

@@ -333,7 +333,9 @@ class Change:
         Args:
             owned: the partitions that the member reports as its own, or None for no report.
         """
-        group, updated, table = self._group, self._updated, self._table
+        group = self._group
+        updated = self._updated
+        table = self._table
         epoch = self.next_epoch()
         interval_ms = table.times_of(group.group_id).assignment_interval_ms
         timestamp_ms = self._now.timestamp_ms
@@ -348,7 +350,8 @@ class Change:
 
     def follow_target(self, owned: Partitions | None) -> ConsumerMember:
         """Return the member after a step to its current target."""
-        group, updated = self._group, self._updated
+        group = self._group
+        updated = self._updated
         target = group.target_of(updated.member_id, updated.instance_id)
         return self._reconciled(group.assignment_epoch, target, owned)
 
@@ -360,7 +363,9 @@ class Change:
 
     def next_epoch(self) -> int:
         """Add the member's record if it changed, and return the resulting group epoch."""
-        group, member, updated = self._group, self._member, self._updated
+        group = self._group
+        member = self._member
+        updated = self._updated
         renamed = False
         if updated != member:
             self._records.append(updated.metadata_record(group.group_id))
@@ -388,7 +393,8 @@ class Change:
     def _reconciled(
         self, target_epoch: int, target: Partitions, owned: Partitions | None
     ) -> ConsumerMember:
-        group, updated = self._group, self._updated
+        group = self._group
+        updated = self._updated
         if not self._resubscribes and updated.is_reconciled_to(target_epoch):
             return updated
         owners = group.owners

@@ -88,7 +88,8 @@ def update_expressions(
         KafkaError: INVALID_REGULAR_EXPRESSION.
     """
     before = group.regexes()
-    change, wanted = ExpressionChange.NONE, False
+    change = ExpressionChange.NONE
+    wanted = False
     if member.regex != updated.regex:
         change = ExpressionChange.UNRESOLVED
         if member.regex and before.get(member.regex) == 1:

@@ -149,7 +149,8 @@ ConsumerRecord: TypeAlias = (
 
 
 def _current_fields(value: StoredAssignment) -> tuple[object, ...]:
-    known, default = value.assignment_epochs, max(value.epoch, 0)
+    known = value.assignment_epochs
+    default = max(value.epoch, 0)
     assigned, revoked = (
         [
             Numbered(topic_id, numbers, [known.get((topic_id, n), default) for n in numbers])

@@ -47,9 +47,12 @@ from minikafka.core.wire.primitives import (
 )
 from minikafka.core.wire.record_reader import INT64, RecordReader
 
-_OLD_OFFSET_KEY, _OFFSET_KEY, _GROUP_KEY = 0, 1, 2
+_OLD_OFFSET_KEY = 0
+_OFFSET_KEY = 1
+_GROUP_KEY = 2
 # Only version 1 has the retention that OffsetCommit 2 to 4 can set.
-_OFFSET_VALUE, _OFFSET_VALUE_EXPIRING = 4, 1
+_OFFSET_VALUE = 4
+_OFFSET_VALUE_EXPIRING = 1
 _OFFSET_VALUE_LEGACY = 3
 TOPIC_ID_RELEASE = "4.1"
 """The first release of Kafka that stores offsets in version 4, with the topic id."""
@@ -180,7 +183,9 @@ def _decode(key: bytes, value: bytes | None) -> GroupRecord | None:
     reader = RecordReader(key)
     kind = reader.int16()
     if kind in (_OLD_OFFSET_KEY, _OFFSET_KEY):
-        group_id, topic, partition = reader.string(), reader.string(), reader.int32()
+        group_id = reader.string()
+        topic = reader.string()
+        partition = reader.int32()
         stored = None if value is None else _read_offset(RecordReader(value))
         return OffsetCommitted(group_id, topic, partition, stored)
     if kind == _GROUP_KEY:
@@ -283,7 +288,8 @@ def _read_members(reader: RecordReader, version: int) -> Sequence[StoredMember]:
     for _ in range(reader.int32()):
         member_id = reader.string()
         instance_id = reader.nullable() if version >= 3 else None
-        client_id, client_host = reader.string(), reader.string()
+        client_id = reader.string()
+        client_host = reader.string()
         first_ms = reader.int32()
         # Version 0 has one timeout for both.
         session_ms = reader.int32() if version >= 1 else first_ms

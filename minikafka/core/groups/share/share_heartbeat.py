@@ -165,7 +165,8 @@ def _has_begun_more(table: GroupTable, group: ShareGroup) -> bool:
     """Return whether the assignable partitions of the subscribed topics have changed."""
     if not group.members:
         return False
-    assigned, initialized = group.assigned(), group.state.initialized
+    assigned = group.assigned()
+    initialized = group.state.initialized
     return any(
         each in initialized and initialized[each] != assigned.get(each)
         for each in table.topics.ids(group.subscribed())

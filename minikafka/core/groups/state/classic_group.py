@@ -146,13 +146,15 @@ class ClassicGroupMember:
 
     def complete_join(self, answer: JoinAnswer) -> None:
         """Set the response to a waiting JoinGroup, if there is one."""
-        waiting, self.awaiting_join = self.awaiting_join, None
+        waiting = self.awaiting_join
+        self.awaiting_join = None
         if waiting is not None and not waiting.done:
             waiting.set(answer)
 
     def complete_sync(self, answer: SyncAnswer) -> bool:
         """Set the response to a waiting SyncGroup, and return whether there was one."""
-        waiting, self.awaiting_sync = self.awaiting_sync, None
+        waiting = self.awaiting_sync
+        self.awaiting_sync = None
         if waiting is None:
             return False
         if not waiting.done:
@@ -401,7 +403,8 @@ class ClassicGroup:
         """Change the state; raises BrokerBug if `PREVIOUS` does not permit it."""
         if self.state not in PREVIOUS[state]:
             raise BrokerBug(f"group {self.group_id}: {self.state.value} to {state.value}")
-        self.previous_state, self.state = self.state, state
+        self.previous_state = self.state
+        self.state = state
         self.state_timestamp_ms = timestamp_ms
 
     # --- offsets ------------------------------------------------------------------------------

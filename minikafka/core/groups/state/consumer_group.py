@@ -408,7 +408,8 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
     def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ConsumerRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
-        group_id, members = self.group_id, [self.members[each] for each in gone]
+        group_id = self.group_id
+        members = [self.members[each] for each in gone]
         records = [record for member_id in gone for record in self.removal(member_id)]
         left = self.regexes(members)
         records += [

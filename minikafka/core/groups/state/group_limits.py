@@ -233,7 +233,8 @@ def _assignors(config: BrokerConfig) -> tuple[str, ...]:
 
 
 def _check_times(config: BrokerConfig, prefix: str) -> None:
-    interval, timeout = "heartbeat.interval.ms", "session.timeout.ms"
+    interval = "heartbeat.interval.ms"
+    timeout = "session.timeout.ms"
     _check_between(config, prefix, timeout)
     _check_between(config, prefix, interval)
     if config.get_int(prefix + interval) >= config.get_int(prefix + timeout):

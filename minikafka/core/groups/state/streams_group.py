@@ -277,7 +277,8 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         reader = self._reader_of(topic)
         if reader is None:
             raise _stale(f"Topic {topic} is not in the topology.")
-        task, name = TaskId(reader, partition), f"{reader}-{partition}"
+        task = TaskId(reader, partition)
+        name = f"{reader}-{partition}"
         pending = member.pending_revocation.active.get(task)
         since = member.assigned.active.get(task, pending)
         if since is None:
@@ -296,7 +297,8 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             case StreamsGroupEpoch(_, stored):
                 assert stored is not None, "a group's tombstone is for the table"
                 self.stored = stored
-                self.epoch, self.metadata_hash = stored.epoch, stored.metadata_hash
+                self.epoch = stored.epoch
+                self.metadata_hash = stored.metadata_hash
             case StreamsGroupTopology(_, topology):
                 self.topology = topology
             case StreamsTargetEpoch(_, target):
@@ -354,7 +356,8 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
 
     def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
         """Return the records that remove members, and begin the next epoch with the same topics."""
-        group_id, epoch = self.group_id, self.epoch + 1
+        group_id = self.group_id
+        epoch = self.epoch + 1
         records = [record for member_id in gone for record in self.removal(member_id)]
         records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
         if len(gone) == len(self.members):

@@ -141,7 +141,8 @@ class _Beat:
 
     def carry_out(self) -> StreamsHeartbeatAnswer:
         """Return the response after all steps."""
-        group, command = self._group, self._command
+        group = self._group
+        command = self._command
         member = self._member()
         updated = self._updated(member)
         changed = updated != member
@@ -164,8 +165,10 @@ class _Beat:
     # --- the member ------------------------------------------------------------------------
 
     def _member(self) -> StreamsMember:
-        group, command = self._group, self._command
-        member_id, instance_id = command.member_id, command.instance_id
+        group = self._group
+        command = self._command
+        member_id = command.member_id
+        instance_id = command.instance_id
         if self._joins:
             holder = group.static_member(instance_id)
             if holder is not None:
@@ -178,7 +181,8 @@ class _Beat:
 
     def _returned(self, holder: StreamsMember) -> StreamsMember:
         """Return a static member that joins in place of its old member id (KIP-345)."""
-        group, member_id = self._group, self._command.member_id
+        group = self._group
+        member_id = self._command.member_id
         holder.check_released(member_id)
         if holder.member_id != member_id:
             self.replaced_id = holder.member_id
@@ -212,7 +216,8 @@ class _Beat:
         )
 
     def _note_offsets(self) -> None:
-        command, known = self._command, self._group.task_offsets
+        command = self._command
+        known = self._group.task_offsets
         if command.offsets is None and command.end_offsets is None:
             return
         former = known.get(command.member_id, TaskOffsets())
@@ -225,7 +230,8 @@ class _Beat:
 
     def _topology(self, updated: StreamsMember) -> Topology:
         """Return the topology of the group. The first member sets it."""
-        given, known = self._command.topology, self._group.topology
+        given = self._command.topology
+        known = self._group.topology
         if known is None:
             if given is None:
                 raise KafkaError(
@@ -248,8 +254,10 @@ class _Beat:
 
     def _configured(self, topology: Topology) -> tuple[ConfiguredTopology, int]:
         """Return the topology with its topics, and their hash. Compare them if they may differ."""
-        group, topics = self._group, self._table.topics
-        configured, hashed = group.configured, group.metadata_hash
+        group = self._group
+        topics = self._table.topics
+        configured = group.configured
+        hashed = group.metadata_hash
         if configured is None or group.has_stale_metadata:
             hashed = group_hash(topics, topology.required_topics())
             if configured is None or hashed != group.metadata_hash:
@@ -263,7 +271,8 @@ class _Beat:
 
     def _next_epoch(self, configured: ConfiguredTopology, hashed: int, changed: bool) -> int:
         """Return the resulting group epoch; add its record if it is a new one."""
-        group, stored = self._group, self._group.stored
+        group = self._group
+        stored = self._group.stored
         validated = -1 if configured.problem else configured.epoch
         following = replace(
             stored,
@@ -283,7 +292,9 @@ class _Beat:
         self, epoch: int, configured: ConfiguredTopology, updated: StreamsMember
     ) -> tuple[int, TargetTasks]:
         """Return the epoch of the target assignment, and the member's part of it."""
-        group, settings, now = self._group, self._settings, self._now
+        group = self._group
+        settings = self._settings
+        now = self._now
         key = ("initial-rebalance", group.group_id)
         if (
             not group.members
@@ -335,7 +346,9 @@ class _Beat:
     def _answer(
         self, member: StreamsMember, updated: StreamsMember, configured: ConfiguredTopology
     ) -> StreamsHeartbeatAnswer:
-        group, command, settings = self._group, self._command, self._settings
+        group = self._group
+        command = self._command
+        settings = self._settings
         moved = member.assigned != updated.assigned
         if member.endpoint != updated.endpoint or (moved and updated.endpoint is not None):
             group.endpoint_epoch += 1

@@ -137,11 +137,16 @@ class _Assignor:
 
     def _least_loaded(self, candidates: Iterable[str]) -> str | None:
         """Return the first candidate, or a later one with less load in process and thread."""
-        best, process_load, member_load = None, 0.0, 0
+        best = None
+        process_load = 0.0
+        member_load = 0
         for member_id in candidates:
-            process, count = self._process(member_id), self._count(member_id)
+            process = self._process(member_id)
+            count = self._count(member_id)
             if best is None or (process.load < process_load and count < member_load):
-                best, process_load, member_load = member_id, process.load, count
+                best = member_id
+                process_load = process.load
+                member_load = count
         return best
 
     # --- active tasks ----------------------------------------------------------------------

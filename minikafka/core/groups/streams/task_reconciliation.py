@@ -97,7 +97,8 @@ class _TaskStep:
         Args:
             epoch: its epoch if it still has tasks to revoke.
         """
-        had, target = self._member.assigned, self._target
+        had = self._member.assigned
+        target = self._target
         ran = frozenset(had.active)
         missing = TargetTasks(
             target.active - ran,
@@ -123,7 +124,8 @@ class _TaskStep:
         if revokes:
             state = StreamsMemberState.UNREVOKED_TASKS
         else:
-            revoked, epoch = NO_TASKS, self._target_epoch
+            revoked = NO_TASKS
+            epoch = self._target_epoch
             waits = free != missing
             state = StreamsMemberState.UNRELEASED_TASKS if waits else StreamsMemberState.STABLE
             kept = AssignedTasks(
@@ -142,12 +144,12 @@ class _TaskStep:
 
     def _free(self, tasks: TargetTasks) -> TargetTasks:
         """Return the tasks that the member can get now."""
-        group, had, process_id = self._group, self._member.assigned, self._member.process_id
-        active, standby, warmup = (
-            group.active_process,
-            group.standby_processes,
-            group.warmup_processes,
-        )
+        group = self._group
+        had = self._member.assigned
+        process_id = self._member.process_id
+        active = group.active_process
+        standby = group.standby_processes
+        warmup = group.warmup_processes
 
         def is_held(copies: Mapping[TaskId, set[str]], task: TaskId) -> bool:
             return process_id in copies.get(task, ())

@@ -105,7 +105,8 @@ def check_signed(
     _check_parties(claims, rules)
     # Signed tokens count whole seconds.
     expires_ms = _expires_ms(claims, rules, wall_ms) // 1000 * 1000
-    issued_ms, starts_ms = _time_ms(claims, "iat"), _time_ms(claims, "nbf")
+    issued_ms = _time_ms(claims, "iat")
+    starts_ms = _time_ms(claims, "nbf")
     if issued_ms is None or issued_ms < 0:
         raise TokenRejected("Required claim missing: iat")
     if expires_ms >= _SECONDS_MAX * 1000:

@@ -118,7 +118,8 @@ class OauthExchange(SaslExchange):
                 f"Authentication failed: Client requested an authorization id ({acts_as}) that is "
                 f"different from the token's principal name ({found.name})"
             )
-        self.user, self.expires_ms = found.name, found.expires_ms
+        self.user = found.name
+        self.expires_ms = found.expires_ms
         return b""
 
 

@@ -90,7 +90,8 @@ def _is_named(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:
 def _is_valid(key: Any, algorithm: str, signed: bytes, signature: bytes) -> bool:
     if algorithm.startswith("ES"):
         # jose4j accepts the two numbers without their leading zeros; PyJWT does not.
-        size, half = (key.key_size + 7) // 8, len(signature) // 2
+        size = (key.key_size + 7) // 8
+        half = len(signature) // 2
         signature = signature[:half].rjust(size, b"\0") + signature[half:].rjust(size, b"\0")
     return jwt.get_algorithm_by_name(algorithm).verify(signed, key, signature)
 

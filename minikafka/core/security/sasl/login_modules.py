@@ -55,7 +55,8 @@ class LoginModule(Struct, frozen=True):
     @property
     def own_login(self) -> tuple[str, str] | None:
         """The options `username` and `password`, with which the owner of the config logs in."""
-        user, password = self.options.get("username"), self.options.get("password")
+        user = self.options.get("username")
+        password = self.options.get("password")
         return (user, password) if user and password else None
 
     @property
@@ -135,7 +136,9 @@ class _Reader:
     """Reads words, quoted texts and signs, and skips the comments between them."""
 
     def __init__(self, text: str, name: str, *, is_file: bool) -> None:
-        self._text, self._name, self._is_file = text, name, is_file
+        self._text = text
+        self._name = name
+        self._is_file = is_file
         self._word = re.compile(_FILE_WORD if is_file else _WORD)
         self._position = 0
         self._move_to(0)
@@ -173,7 +176,8 @@ class _Reader:
         return _ESCAPE.sub(_unescaped, quoted[2])
 
     def module(self) -> LoginModule:
-        name, flag = self.text(), self.text()
+        name = self.text()
+        flag = self.text()
         if name is None or flag is None or flag.lower() not in _FLAGS:
             raise self.error("must look like MODULE required NAME=VALUE ... ;")
         options: dict[str, str] = {}

@@ -131,7 +131,8 @@ class SaslSession(Session):
             return False
         if self._begun_ms is not None and now_ms - self._begun_ms < _REAUTHENTICATION_MS_MIN:
             return False
-        self._begun_ms, self._again = now_ms, True
+        self._begun_ms = now_ms
+        self._again = True
         self._state = _State.VERSIONS_KNOWN
         return True
 
@@ -182,13 +183,16 @@ class SaslSession(Session):
                 f"Authentication failed during {attempt} due to invalid credentials with SASL "
                 f"mechanism {self._mechanism}"
             ) from error
-        self.principal, self.token_authenticated = Principal(exchange.user), exchange.by_token
-        self._state, self._exchange = _State.COMPLETE, None
+        self.principal = Principal(exchange.user)
+        self.token_authenticated = exchange.by_token
+        self._state = _State.COMPLETE
+        self._exchange = None
         self.takes_raw_tokens = False
         return response, self._lifetime_ms(exchange.expires_ms, now_ms, wall_ms)
 
     def _fail(self) -> None:
-        self._state, self._exchange = _State.FAILED, None
+        self._state = _State.FAILED
+        self._exchange = None
 
     def _check_user(self, user: Principal) -> None:
         before = self.principal

@@ -125,6 +125,7 @@ class ScramExchange(SaslExchange):
         stored_key = hashlib.new(self._hash, client_key).digest()
         if not hmac.compare_digest(stored_key, account.keys.stored_key):
             raise InvalidCredentials("Invalid client credentials")
-        self.user, self.expires_ms = account.user, account.expires_ms
+        self.user = account.user
+        self.expires_ms = account.expires_ms
         proved = hmac.digest(account.keys.server_key, signed, self._hash)
         return b"v=" + b64encode(proved)

@@ -44,7 +44,8 @@ class CertificateAuthority:
             return
         key = load_pem_private_key(stored, None)
         assert isinstance(key, ec.EllipticCurvePrivateKey)
-        self._key, self._certificate = key, x509.load_pem_x509_certificate(stored)
+        self._key = key
+        self._certificate = x509.load_pem_x509_certificate(stored)
 
     def _own_certificate(self) -> x509.Certificate:
         name = "minikafka test authority"

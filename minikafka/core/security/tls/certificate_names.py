@@ -61,7 +61,8 @@ class _Rule(Struct, frozen=True):
         def fill(reference: re.Match[str]) -> str:
             if reference["literal"] is not None:
                 return reference["literal"]
-            digits, rest = reference["group"], ""
+            digits = reference["group"]
+            rest = ""
             while len(digits) > 1 and int(digits) > match.re.groups:
                 digits, rest = digits[:-1], digits[-1] + rest
             if int(digits) > match.re.groups:
@@ -149,7 +150,8 @@ def distinguished_name(certificate: bytes) -> str:
 
 def _header(encoded: bytes) -> tuple[int, int]:
     """Return the start and the end position of the content of a DER value."""
-    length, start = encoded[1], 2
+    length = encoded[1]
+    start = 2
     if length & 0x80:
         start += length & 0x7F
         length = int.from_bytes(encoded[2:start])

@@ -40,9 +40,11 @@ def pem_blocks(text: str, source: str) -> list[PemBlock]:
     '-----BEGIN CERTIFICATE-----\nAQID\n-----END CERTIFICATE-----\n'
     """
     text = text.replace("\\r", "\r").replace("\\n", "\n")
-    blocks, boundaries = [], _BOUNDARY.finditer(text)
+    blocks = []
+    boundaries = _BOUNDARY.finditer(text)
     for begin in boundaries:
-        label, end = " ".join(begin[2].split()), next(boundaries, None)
+        label = " ".join(begin[2].split())
+        end = next(boundaries, None)
         if begin[1] != "BEGIN" or end is None or end[1] != "END":
             raise ConfigError(
                 f"{source} has a {label} without its BEGIN or END line; copy all of it again. "

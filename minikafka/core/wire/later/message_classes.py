@@ -93,7 +93,8 @@ def _declare(type_: FieldType) -> tuple[Any, Any]:
         type_, options["default"] = type_
     nullable = isinstance(type_, _Nullable)
     if nullable:
-        type_, options["default"] = type_.type, None
+        type_ = type_.type
+        options["default"] = None
     is_array = isinstance(type_, list)
     if is_array:
         (type_,) = type_

@@ -50,7 +50,8 @@ def mute_clients(loop: SimLoop) -> None:
         # `isinstance` would run the code of proxies.
         if issubclass(type(each), kinds) and getattr(each, "_loop", None) is loop:
             # Clients check `_closed`, and connections check `_reader`.
-            each._closed, each._reader = True, None
+            each._closed = True
+            each._reader = None
 
 
 def _plug_timestamps(loop: SimLoop, patches: Patches) -> None:
