@@ -21,7 +21,7 @@ from rich.table import Table
 
 from benchmarks.report import publish, table_of
 from minikafka import AsyncCluster
-from minikafka.cluster.saved_cluster import ClusterSnapshot
+from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 
 __all__ = ["main"]
 

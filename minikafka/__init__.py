@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from minikafka.check.checking import run_check
     from minikafka.cluster.client.single_requests import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
-    from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-    from minikafka.cluster.saved_cluster import ClusterSnapshot
+    from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
     from minikafka.cluster.sync import Cluster
     from minikafka.cluster.sync_client import SyncClient
+    from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
     from minikafka.core.base.config import ConfigError
     from minikafka.core.base.config_keys import ConfigWarning
     from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -53,17 +53,17 @@ _HOMES = {
     "AsyncCluster": "minikafka.cluster.cluster",
     "Client": "minikafka.cluster.client.single_requests",
     "Cluster": "minikafka.cluster.sync",
-    "ClusterSnapshot": "minikafka.cluster.saved_cluster",
+    "ClusterSnapshot": "minikafka.cluster.snapshots.saved_cluster",
     "ConfigError": "minikafka.core.base.config",
     "ConfigWarning": "minikafka.core.base.config_keys",
     "ErrorCode": "minikafka.core.base.errors",
     "FaultRule": "minikafka.broker.requests.fault_rule",
     "FetchResult": "minikafka.cluster.client.single_requests",
     "KafkaError": "minikafka.core.base.errors",
-    "PartitionState": "minikafka.cluster.partition_state",
+    "PartitionState": "minikafka.cluster.views.partition_state",
     "ProduceResult": "minikafka.cluster.client.single_requests",
-    "Record": "minikafka.cluster.partition_state",
-    "ReplicaState": "minikafka.cluster.partition_state",
+    "Record": "minikafka.cluster.views.partition_state",
+    "ReplicaState": "minikafka.cluster.views.partition_state",
     "SyncClient": "minikafka.cluster.sync_client",
     "run_check": "minikafka.check.checking",
 }

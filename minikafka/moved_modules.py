@@ -18,10 +18,44 @@ _AIMED = (
     "disk", "group", "producer", "quorum", "rare", "rare_client", "rare_group", "replication",
     "security", "transaction",
 )  # fmt: skip
+_CLUSTER = {
+    "faults": ("broker_changes", "broker_faults", "request_faults"),
+    "nodes": (
+        "data_directory",
+        "file_hosting",
+        "file_storage",
+        "hosting",
+        "local_hosting",
+        "node",
+        "open_files",
+    ),
+    "runtime": ("loop_thread", "system_threads"),
+    "snapshots": (
+        "restored_logs",
+        "restored_metadata",
+        "restoring",
+        "rewinding",
+        "saved_cluster",
+    ),
+    "views": ("fetched_records", "observe", "partition_state", "replica_reading"),
+}
 
 MOVED = {
     **{name: f"core.{name}" for name in _CORE},
     **{name: f"broker.{name}" for name in ("apis", "net", "requests")},
+    **{
+        f"cluster.{name}": f"cluster.{package}.{name}"
+        for package, names in _CLUSTER.items()
+        for name in names
+    },
+    "cluster.broker_links": "cluster.client.inter_broker",
+    "cluster.calls": "cluster.local_requests",
+    "cluster.client.remote_cluster": "cluster.client.cluster_connections",
+    "cluster.links": "cluster.faults.network_faults",
+    "cluster.method_calls": "cluster.exposed_methods",
+    "cluster.timing.seed_and_clock": "cluster.runtime.seed_and_clock",
+    "cluster.voter_discovery": "cluster.client.voter_discovery",
+    "cluster.waiting": "cluster.polling",
     "report": "harness",
     "sim.faults": "selftest.faults",
     "sim.faults.common_faults": "sim.chaos",

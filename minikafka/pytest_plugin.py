@@ -793,7 +793,7 @@ def _exported(config: pytest.Config) -> Cluster:
     if cluster is not None:
         return cluster
     variables = _pairs(config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}")
-    from minikafka.cluster.system_threads import patch_may_follow
+    from minikafka.cluster.runtime.system_threads import patch_may_follow
 
     with ExitStack() as stack, patch_may_follow():
         try:

@@ -19,13 +19,13 @@ from minikafka.cluster.client.single_requests import (
     ProducerIdResult,
 )
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.links import ClusterNetwork
+from minikafka.cluster.faults.network_faults import ClusterNetwork
+from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-from minikafka.cluster.request_faults import RequestFaults
 from minikafka.cluster.sync import Cluster, SyncBroker
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.timing.cluster_clock import ClusterClock
+from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
 from minikafka.core.base.errors import KafkaError
 from minikafka.sim.checks import (
     no_acked_lost,

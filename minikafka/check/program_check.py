@@ -42,7 +42,7 @@ from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.run_findings import run_findings
 from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 
 JOBS_PER_CORE = 3
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""

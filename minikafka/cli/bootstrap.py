@@ -6,8 +6,8 @@ import asyncio
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.client.remote_cluster import RemoteCluster
 
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity

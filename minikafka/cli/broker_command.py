@@ -26,9 +26,9 @@ from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
 from minikafka.cli.running import collect_rarely, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_id, provided_config
-from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
+from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.standalone import (
     Address,
     StandaloneBroker,
@@ -193,7 +193,7 @@ def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
 
 async def _with_voters(options: StandaloneOptions, servers: list[Address]) -> StandaloneOptions:
     """Return the options with the voters that one of the servers names."""
-    from minikafka.cluster.voter_discovery import find_voters
+    from minikafka.cluster.client.voter_discovery import find_voters
 
     config = BrokerConfig.parse(options.node_id, options.config)
     timeout_s = config.initial_broker_registration_timeout_ms / 1000

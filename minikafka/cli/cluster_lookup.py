@@ -168,7 +168,7 @@ def _detached_with(servers: str) -> DetachedCluster | None:
 
 
 def _share_a_broker(first: str, second: str) -> bool:
-    from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+    from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 
     def addresses(text: str) -> set[tuple[str, int]]:
         return {

@@ -36,7 +36,7 @@ from minikafka.cli.typer_commands import (
     with_options_of,
 )
 from minikafka.cli.up_options import BrokerArguments, UpOptions
-from minikafka.cluster.method_calls import CLUSTER_CALLS, WAIT_CALLS, verb_of
+from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, verb_of
 from minikafka.faults import cluster_faults
 
 app = typer.Typer(

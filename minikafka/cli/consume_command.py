@@ -17,8 +17,8 @@ from minikafka.cli.output import on_terminal
 from minikafka.cli.parsing import one_of
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.client.consumer import RemoteConsumer
-from minikafka.cluster.fetched_records import ISOLATION_LEVELS, Isolation
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.words import printable
 from minikafka.http.media import bytes_in_json
 

@@ -13,7 +13,7 @@ from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
 from minikafka.cli.image_variables import ImageSettings, image_settings
 from minikafka.cli.parsing import parse_address
 from minikafka.cli.up_options import BrokerArguments, UpOptions
-from minikafka.cluster.file_hosting import CLUSTER_FILE
+from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.core.base.config_listeners import client_listeners, controller_listener
 

@@ -16,7 +16,7 @@ from msgspec.structs import FieldInfo
 
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.parsing import parse_pairs
-from minikafka.cluster.method_calls import WaitCall, verb_of
+from minikafka.cluster.exposed_methods import WaitCall, verb_of
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
 HTTP_SECONDS = 60.0

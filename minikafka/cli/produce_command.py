@@ -17,10 +17,10 @@ from minikafka.cli.output import show_note
 from minikafka.cli.parsing import one_of, parse_pairs
 from minikafka.cli.stdin_lines import numbered_lines
 from minikafka.cli.target import ClusterClients, Target
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.producer import RemoteProducer
-from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.values import Outgoing
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.records.compressors import Codec
 from minikafka.harness.record_reader import (

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from minikafka.cli.output import show_note
 from minikafka.cluster.client.values import Outgoing
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput

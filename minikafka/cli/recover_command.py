@@ -9,8 +9,8 @@ from pathlib import Path
 
 from minikafka.cli.consume_command import FORMATS, print_lines
 from minikafka.cli.failures import failures_of
-from minikafka.cluster.fetched_records import consumer_records
 from minikafka.cluster.importing.segment_files import file_content
+from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import counted, printable
 from minikafka.core.log.damage.damage_scan import valid_batches

@@ -12,7 +12,7 @@ from minikafka.cli.cluster_lookup import DEFAULT_REGISTRY, find_brokers
 from minikafka.cli.failures import failures_of
 from minikafka.cli.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.client.remote_cluster import RemoteCluster
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 
 if TYPE_CHECKING:
     from minikafka.harness.registry_client import RegistryClient

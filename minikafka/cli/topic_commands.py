@@ -9,7 +9,7 @@ from minikafka.cli.failures import failures_of
 from minikafka.cli.output import numbers_text, on_terminal, show_lines, show_table
 from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.target import ClusterClients, Target
-from minikafka.cluster.client.remote_cluster import RemoteTopic, TopicConfig
+from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 

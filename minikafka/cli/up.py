@@ -28,10 +28,10 @@ from minikafka.cli.running import (
 )
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.hosting import DataDirectoryRefused
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.cluster.internals import brokers_of, registry_of, security_of
-from minikafka.cluster.waiting import cancel_and_wait
+from minikafka.cluster.nodes.hosting import DataDirectoryRefused
+from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
@@ -240,7 +240,7 @@ def _cluster(
 def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
     """Return the number of brokers without `--brokers`."""
     if options.data:
-        from minikafka.cluster.file_hosting import stored_cluster
+        from minikafka.cluster.nodes.file_hosting import stored_cluster
 
         if stored := stored_cluster(options.data):
             return len(stored.first_brokers)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import image_of
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.input_sources import RECORDS, InputSource, RecordMaker, read_sources
 from minikafka.harness.record_reader import InputRecord
 

@@ -18,6 +18,6 @@ The cluster handles no requests and elects no leaders: after a crash, the remain
 to detect the failure themselves. `standalone.py` runs one broker in a process of its own, and
 `remote/` offers methods of `Cluster` for a Kafka cluster that runs elsewhere.
 
-Start with `cluster.py`, which assembles the parts. Then read `node.py`, which is one broker
-with its listeners, and `hosting.py` together with `local_hosting.py`.
+Start with `cluster.py`, which assembles the parts. Then read `nodes/node.py`, which is one broker
+with its listeners, and `nodes/hosting.py` together with `nodes/local_hosting.py`.
 """

@@ -11,14 +11,14 @@ from msgspec.structs import replace
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.network import Network, Transport
 from minikafka.broker.requests.request_journal import ClientTraffic
-from minikafka.cluster.hosting import BrokerLocation, Hosting
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.local_hosting import LocalHosting
-from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.nodes.hosting import BrokerLocation, Hosting
+from minikafka.cluster.nodes.local_hosting import LocalHosting
+from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.polling import Changes
+from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.timing.loop_watch import LoopWatch
-from minikafka.cluster.timing.seed_and_clock import thread_time_s, wall_ms
-from minikafka.cluster.waiting import Changes
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import BrokerConfig
@@ -30,7 +30,7 @@ from minikafka.faults import Fault
 
 if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
-    from minikafka.cluster.file_hosting import FileHosting
+    from minikafka.cluster.nodes.file_hosting import FileHosting
 
 NOT_STARTED = "the cluster is not started: call start() or use `with`"
 
@@ -117,7 +117,7 @@ class Brokers:
             network = Network(loop, transport, time=time, opener=opener)
             clock = LoopClock(time.time, wall_ms)
             if self.data is not None:
-                from minikafka.cluster.file_hosting import FileHosting
+                from minikafka.cluster.nodes.file_hosting import FileHosting
 
                 self.files = FileHosting(network, clock, self.seeds, self.data)
             self._hosting = self.files or LocalHosting(network, clock, self.seeds)
@@ -130,7 +130,7 @@ class Brokers:
         if self.files is None:
             disks = {broker: self.hosting.directory_id(broker) for broker in self.ids[:count]}
         else:
-            from minikafka.cluster.file_hosting import StoredCluster
+            from minikafka.cluster.nodes.file_hosting import StoredCluster
 
             new = StoredCluster(self.cluster_id, self.ids, racks=self._racks())
             stored = self.files.load(new, count, is_given=given is not None)
@@ -257,35 +257,3 @@ class Brokers:
         return self.seeds.child(
             f"broker-{broker}" if start == 1 else f"broker-{broker}:{start}"
         )
-
-
-class LoadBalancer:
-    """The part of `AsyncCluster` that chooses a broker for each connection to its address."""
-
-    def __init__(self, brokers: Brokers) -> None:
-        self._brokers = brokers
-        self._address: str | None = None
-        self._last = -1
-
-    def address(self) -> str:
-        """Return `host:port`; the first call opens the port."""
-        if not self._brokers.addresses:
-            raise RuntimeError(NOT_STARTED)
-        if self._brokers.is_closed:
-            raise RuntimeError("the cluster is closed: create a new one")
-        if self._address is None:
-            listeners = self._brokers.listeners.first
-            index = next(n for n, each in enumerate(listeners) if each.is_advertised)
-            self._address = self._brokers.hosting.balance(
-                listeners[index], index, lambda: self._choose(index)
-            )
-        return self._address
-
-    def _choose(self, index: int) -> Node | None:
-        """Return the next broker that would pass a health check by TCP, as a paused one does."""
-        nodes = self._brokers.nodes
-        healthy = [each for each in nodes if nodes[each].client_servers[index].is_accepting]
-        if not healthy:
-            return None
-        self._last = min((each for each in healthy if each > self._last), default=min(healthy))
-        return nodes[self._last]

@@ -22,24 +22,25 @@ from minikafka.cluster.admin.leaders import LeaderAdmin
 from minikafka.cluster.admin.quotas import QuotaAdmin
 from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.admin.voters import VoterAdmin
-from minikafka.cluster.broker_faults import BrokerFaults, BrokerHandle
-from minikafka.cluster.brokers import NOT_STARTED, Brokers, LoadBalancer
-from minikafka.cluster.calls import CLIENT_ID
+from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.cluster_config import data_folder, first_id, shared_config, warn_about
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
+from minikafka.cluster.faults.broker_faults import BrokerFaults, BrokerHandle
+from minikafka.cluster.faults.network_faults import ClusterNetwork
+from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.forwarding import of_part
-from minikafka.cluster.hosting import Hosting
 from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
-from minikafka.cluster.links import ClusterNetwork
 from minikafka.cluster.listeners.cluster_listeners import listeners_of
-from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
-from minikafka.cluster.request_faults import RequestFaults
-from minikafka.cluster.restoring import Snapshots
+from minikafka.cluster.load_balancer import LoadBalancer
+from minikafka.cluster.local_requests import CLIENT_ID
+from minikafka.cluster.nodes.hosting import Hosting
+from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.snapshots.restoring import Snapshots
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.fast_defaults import fast_defaults
-from minikafka.cluster.timing.seed_and_clock import fresh_seed
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
 from minikafka.core.base.config import NEWEST_RELEASE
@@ -55,7 +56,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.client.single_requests import Client
     from minikafka.cluster.client.values import Headers
     from minikafka.cluster.overview import Overview
-    from minikafka.cluster.partition_state import Record
+    from minikafka.cluster.views.partition_state import Record
 
 START_TIMEOUT_S = 30.0
 """Time for the brokers to register before `start` fails."""

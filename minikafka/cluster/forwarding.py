@@ -11,8 +11,8 @@ from collections.abc import Callable, Coroutine
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar, overload
 
-from minikafka.cluster.loop_thread import LoopThread
-from minikafka.cluster.waiting import waited_in_loop
+from minikafka.cluster.polling import waited_in_loop
+from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.core.base.arguments import is_async
 
 P = ParamSpec("P")

@@ -7,8 +7,8 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
-from minikafka.cluster.restoring import Snapshots
 from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.snapshots.restoring import Snapshots
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.metadata.image import MetadataImage
 

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.observe import ClusterView
-from minikafka.cluster.partition_state import PartitionState
-from minikafka.cluster.replica_reading import partition_state
+from minikafka.cluster.views.observe import ClusterView
+from minikafka.cluster.views.partition_state import PartitionState
+from minikafka.cluster.views.replica_reading import partition_state
 from minikafka.core.base.steps import Steps, at_once
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.names import is_internal_topic

@@ -137,7 +137,7 @@ class SecurityPlan:
         """Return how brokers open connections to each other; None is plaintext."""
         if self._security is None or self._security.link is None:
             return None
-        from minikafka.cluster.broker_links import LinkOpener
+        from minikafka.cluster.client.inter_broker import LinkOpener
 
         return LinkOpener(self._security).stream
 

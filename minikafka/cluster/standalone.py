@@ -21,12 +21,12 @@ from uuid import UUID
 from msgspec.structs import replace
 
 from minikafka.broker.net.network import Network
-from minikafka.cluster.data_directory import DataDirectory
-from minikafka.cluster.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
-from minikafka.cluster.node import Node
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.nodes.data_directory import DataDirectory
+from minikafka.cluster.nodes.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
+from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.stored_notes import config_notes
-from minikafka.cluster.timing.seed_and_clock import fresh_seed, wall_ms
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
@@ -43,7 +43,7 @@ from minikafka.core.wire.releases import get_release
 from minikafka.faults import named
 
 if TYPE_CHECKING:
-    from minikafka.cluster.broker_links import LinkOpener
+    from minikafka.cluster.client.inter_broker import LinkOpener
     from minikafka.cluster.security.client_settings import ClientAccess
     from minikafka.cluster.security.cluster_security import ClusterSecurity
     from minikafka.cluster.security.run_certificates import SharedCertificates
@@ -160,7 +160,7 @@ class StandaloneSecurity:
             raise
 
     def _secure(self, options: StandaloneOptions, link: ClientListener | None) -> None:
-        from minikafka.cluster.broker_links import LinkOpener
+        from minikafka.cluster.client.inter_broker import LinkOpener
         from minikafka.cluster.security.cluster_security import ClusterSecurity
         from minikafka.cluster.security.run_certificates import SharedCertificates
 

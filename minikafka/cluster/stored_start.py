@@ -7,9 +7,9 @@ from collections.abc import Collection
 from contextlib import suppress
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.file_hosting import stored_cluster
-from minikafka.cluster.hosting import DataDirectoryRefused
-from minikafka.cluster.node import Node
+from minikafka.cluster.nodes.file_hosting import stored_cluster
+from minikafka.cluster.nodes.hosting import DataDirectoryRefused
+from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.stored_notes import config_notes, expiry_notes
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.quorum.election import LogEnd

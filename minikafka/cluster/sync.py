@@ -13,15 +13,15 @@ from typing import TYPE_CHECKING, Self
 
 from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.calls import CLIENT_ID
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.faults.network_faults import ClusterNetwork
+from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.forwarding import Blocking, blocking, of_broker
 from minikafka.cluster.importing.importer import ImportSource
-from minikafka.cluster.links import ClusterNetwork
-from minikafka.cluster.loop_thread import LoopThread
-from minikafka.cluster.request_faults import RequestFaults
+from minikafka.cluster.local_requests import CLIENT_ID
+from minikafka.cluster.polling import Attempts, waited_in_loop
+from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.cluster.waiting import Attempts, waited_in_loop
 from minikafka.cluster.waits.conditions import holds
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.cluster.client.single_requests import Client
 from minikafka.cluster.forwarding import Blocking, blocking
-from minikafka.cluster.loop_thread import LoopThread
+from minikafka.cluster.runtime.loop_thread import LoopThread
 
 
 class SyncClient(Blocking):

@@ -15,8 +15,8 @@ from minikafka.broker.net.http.errors import (
     HttpError,
     bad_request,
 )
+from minikafka.cluster.faults.network_faults import UnknownEndpoint
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.links import UnknownEndpoint
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.routes import Call
 from minikafka.http.views import topic_shape

@@ -21,8 +21,7 @@ from minikafka.broker.net.http.errors import (
     bad_request,
     unknown_broker,
 )
-from minikafka.cluster.internals import waits_of
-from minikafka.cluster.method_calls import (
+from minikafka.cluster.exposed_methods import (
     CLUSTER_CALLS,
     WAIT_CALLS,
     AddBroker,
@@ -31,6 +30,7 @@ from minikafka.cluster.method_calls import (
     WaitForRecords,
     verb_of,
 )
+from minikafka.cluster.internals import waits_of
 from minikafka.faults import (
     BrokerFault,
     Crash,

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from minikafka.cluster.overview import Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.steps import Steps
 
 _PARTITIONS_AT_ONCE = 200

@@ -20,7 +20,7 @@ from msgspec import to_builtins
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.overview import Overview, overview_steps
-from minikafka.cluster.waiting import cancel_and_wait
+from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
 from minikafka.http.changes import Event, change_steps, offsets_event

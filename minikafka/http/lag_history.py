@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.waiting import cancel_and_wait
+from minikafka.cluster.polling import cancel_and_wait
 from minikafka.http.coordinator_queries import groups_of
 
 SAMPLE_SECONDS = 2.0

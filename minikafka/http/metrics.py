@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from minikafka.cluster.overview import Overview
-from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.views.partition_state import PartitionState
 
 if TYPE_CHECKING:
     from minikafka.core.quotas.quota_manager import ClientRate

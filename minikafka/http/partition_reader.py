@@ -10,7 +10,7 @@ from typing import TypeVar, cast
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.fetched_records import (
+from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     Isolation,
     fetch_request,

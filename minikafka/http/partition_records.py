@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError, bad_request
 from minikafka.cluster.client.single_requests import ProduceResult
 from minikafka.cluster.client.values import partition_for_key
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.routes import Call

@@ -17,8 +17,8 @@ from msgspec.structs import FieldInfo, fields
 
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.method_calls import verb_of
-from minikafka.cluster.saved_cluster import ClusterSnapshot
+from minikafka.cluster.exposed_methods import verb_of
+from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.feed import Feed
 from minikafka.http.fields import checked_text

@@ -15,7 +15,7 @@ from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import accept_no_more
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.loop_thread import LoopThread
+from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.core.base.addresses import address_text, reachable_host
 
 if TYPE_CHECKING:

@@ -11,7 +11,7 @@ from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, registry_of
 from minikafka.cluster.overview import Overview, TopicState, partition_states
-from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.coordinator_queries import groups_of, transactions_of
 from minikafka.http.metrics import Metrics

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from minikafka.cluster.internals import snapshots_of
-from minikafka.cluster.saved_cluster import (
+from minikafka.cluster.snapshots.saved_cluster import (
     SavedCluster,
     to_snapshot,
     with_changes,

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.cluster.internals import image_of
-from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
 from minikafka.sim.rules.subjects import Problem

@@ -161,7 +161,7 @@ class Result:
 def import_brokers() -> None:
     """Import every module that a cluster would import later."""
     for name in (
-        "cluster.replica_reading",
+        "cluster.views.replica_reading",
         "core.log.checking.mended_start",
         "core.log.compaction",
         "core.log.stored_segments",

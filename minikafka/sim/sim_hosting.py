@@ -12,9 +12,9 @@ from msgspec.structs import replace
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import BrokerLocation, Directories
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.node import Node
+from minikafka.cluster.nodes.hosting import BrokerLocation, Directories
+from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.seeds import Seeds

@@ -12,14 +12,14 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from inspect import isawaitable, iscoroutine
 from typing import Any
 
-from minikafka.cluster.broker_changes import changed_broker
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_id
-from minikafka.cluster.fetched_records import Isolation
+from minikafka.cluster.faults.broker_changes import changed_broker
 from minikafka.cluster.forwarding import of_broker
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.partition_state import Record
-from minikafka.cluster.waiting import Attempts, cancel_and_wait
+from minikafka.cluster.polling import Attempts, cancel_and_wait
+from minikafka.cluster.views.fetched_records import Isolation
+from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import holds
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import BrokerConfig

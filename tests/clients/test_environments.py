@@ -123,7 +123,7 @@ def test_callers_gevent_hub_is_created_before_a_system_thread_starts() -> None:
     code = """
 from gevent import monkey; monkey.patch_all()
 from gevent.hub import _get_hub
-from minikafka.cluster.system_threads import SystemThread
+from minikafka.cluster.runtime.system_threads import SystemThread
 assert _get_hub() is None
 SystemThread(lambda: None, "test")
 assert _get_hub() is not None

@@ -8,8 +8,8 @@ from typing import Any, Literal
 import pytest
 
 from minikafka import AsyncCluster
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli import main
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from tests.support.kafka_data import unpack_kafka_data
 
 

@@ -20,7 +20,7 @@ import pytest
 from confluent_kafka import Consumer
 
 from minikafka.cli import main
-from minikafka.cluster.method_calls import WAIT_CALLS, verb_of
+from minikafka.cluster.exposed_methods import WAIT_CALLS, verb_of
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import BrokerFault
 from tests.conformance.raw_client import ConnectionClosedError, NoAnswerError, RawClient

@@ -10,8 +10,8 @@ import pytest
 import minikafka
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.broker_faults import CrashMode
-from minikafka.cluster.partition_state import ReplicaState
+from minikafka.cluster.faults.broker_faults import CrashMode
+from minikafka.cluster.views.partition_state import ReplicaState
 from minikafka.core.base.ids import TopicPartition
 from tests.support.patience import PATIENCE_S
 

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster
 from minikafka.cluster.importing.segment_files import ImportRefused
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from tests.support.kafka_data import CLEAN, RUNNING, kafka_contents, unpack_kafka_data
 
 LAST_SEGMENT = "00000000000000000050.log"

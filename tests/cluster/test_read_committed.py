@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from random import Random
 
 from minikafka import AsyncCluster
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.sim.clients.own_producer import OwnProducer

@@ -10,8 +10,8 @@ import pytest
 from msgspec import Struct
 
 from minikafka import AsyncCluster, Cluster
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic

@@ -14,7 +14,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.nodes.file_storage import FileStorage
 from tests.support.kafka_data import CLEAN, unpack_kafka_data
 from tests.support.patience import PATIENCE_S
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from statistics import median
 from typing import Protocol
 
-from minikafka.cluster.waiting import cancel_and_wait
+from minikafka.cluster.polling import cancel_and_wait
 from tests.histories.history import (
     BROKERS,
     CONTROLLER,

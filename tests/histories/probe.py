@@ -13,7 +13,7 @@ from msgspec import structs
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import check
-from minikafka.cluster.fetched_records import (
+from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     fetch_request,
     read_partition,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from minikafka import AsyncCluster, sim
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from tests.histories.history import BROKER_CONFIG, BROKERS, History, Run
 from tests.histories.load import run_like_java, run_load
 from tests.histories.player import Player

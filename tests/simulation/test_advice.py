@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import minikafka
-from minikafka.cluster.fetched_records import fetch_request
+from minikafka.cluster.views.fetched_records import fetch_request
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.damage_scan import valid_batches
@@ -21,11 +21,11 @@ METADATA = "__cluster_metadata-0/"
 FOLLOWED = {
     "broker/replicas/log_repair.py": 1,
     "broker/replicas/best_copy.py": 1,
-    "cluster/directory_scan.py": 2,  # in tests/cluster/test_later_starts.py
+    "cluster/nodes/directory_scan.py": 2,  # in tests/cluster/test_later_starts.py
     "cluster/stored_start.py": 1,  # in tests/cluster/test_later_starts.py
     "cluster/standalone.py": 1,  # in test_best_copy.py
     "cli/broker_command.py": 1,  # in tests/cluster/test_processes.py
-    "cluster/file_hosting.py": 3,  # in test_stored_cluster.py and test_later_starts.py
+    "cluster/nodes/file_hosting.py": 3,  # in test_stored_cluster.py and test_later_starts.py
     "cluster/importing/partition_directories.py": 2,  # in tests/cluster/test_importing.py
     "cluster/security/run_certificates.py": 1,  # a certificate, which has no records
     "core/log/checkpoint.py": 1,

@@ -13,7 +13,7 @@ import json
 import sys
 
 from minikafka.cli import main, up
-from minikafka.cluster.method_calls import CLUSTER_CALLS, WAIT_CALLS
+from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS
 from minikafka.faults import cluster_faults
 
 KINDS = {kind.name: kind for kind in (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)}

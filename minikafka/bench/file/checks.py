@@ -22,7 +22,7 @@ from minikafka.bench.figures import bounds_of, check_figure
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.core.base.placeholders import check_placeholders
 
 CLIENTS_MAX = 200

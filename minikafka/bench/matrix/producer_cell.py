@@ -8,7 +8,7 @@ from random import Random
 
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
 from minikafka.bench.matrix.table import LETTERS, CellRun, Column, Row, order_number
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import BrokerHost, Simulation
 

@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from random import Random
 
 from minikafka.bench.matrix.table import order_name
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord

@@ -10,8 +10,8 @@ from functools import partial
 from minikafka.bench.experiment import ExperimentFailed, TopicPlan
 from minikafka.bench.fault_kinds import SetConfig
 from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePartition
 from minikafka.cluster.client.errors import check
-from minikafka.cluster.client.remote_cluster import RemoteCluster, RemotePartition
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import config_text

@@ -16,13 +16,13 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.results import RoleChange
 from minikafka.bench.run.connectivity import Connectivity
-from minikafka.cluster.client.errors import check
-from minikafka.cluster.client.remote_cluster import (
+from minikafka.cluster.client.cluster_connections import (
     RemoteBroker,
     RemoteCluster,
     RemotePartition,
     parse_bootstrap_servers,
 )
+from minikafka.cluster.client.errors import check
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.core.wire.shapes import Shape

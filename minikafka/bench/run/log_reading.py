@@ -14,9 +14,9 @@ from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.fault_kinds import SIDES
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.ledger import Ledger, StoredRecords
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import check
-from minikafka.cluster.client.remote_cluster import RemoteCluster
-from minikafka.cluster.fetched_records import fetch_request, read_partition
+from minikafka.cluster.views.fetched_records import fetch_request, read_partition
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch

@@ -21,8 +21,8 @@ from minikafka.check.process.program_feed import first_offset
 from minikafka.check.results import is_own_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.fetched_records import whole_batches
 from minikafka.cluster.internals import brokers_of, image_of
+from minikafka.cluster.views.fetched_records import whole_batches
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records

@@ -13,8 +13,8 @@ from minikafka.check.process.aborted_input import write_aborted
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.client.errors import with_retries
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.partition_state import Record
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.harness.record_reader import InputRecord

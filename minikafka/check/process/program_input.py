@@ -18,7 +18,7 @@ from minikafka.check.results import is_dead_letter_topic, is_own_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import image_of
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.harness.input_sources import RECORDS, record_name
 from minikafka.harness.record_reader import InputRecord

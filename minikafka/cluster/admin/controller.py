@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from minikafka.cluster.calls import call, call_controller
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.local_requests import call, call_controller
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image import MetadataImage

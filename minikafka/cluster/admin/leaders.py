@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, ask_controller
 from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.calls import call
+from minikafka.cluster.local_requests import call
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -13,7 +13,7 @@ from minikafka.cluster.admin.controller import (
     local_admin,
 )
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.observe import ClusterView, unknown_topic
+from minikafka.cluster.views.observe import ClusterView, unknown_topic
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import TOPIC_KEYS, config_text

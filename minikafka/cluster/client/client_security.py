@@ -16,9 +16,9 @@ from typing import Any
 from msgspec.structs import replace
 
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.config_providers import with_provided
 from minikafka.cluster.security.java_options import java_configs, read_jaas_file
-from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs

@@ -18,8 +18,8 @@ from contextlib import contextmanager
 from typing import Any, NamedTuple
 
 from minikafka.cluster.client.errors import ConnectionClosed, ConnectionLost, TlsRefused, check
+from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.tls_failures import tls_failure
-from minikafka.cluster.timing.seed_and_clock import fresh_seed
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.sasl.client_tokens import (
     BrokerWithoutPassword,

@@ -12,6 +12,7 @@ from collections.abc import AsyncGenerator, Sequence
 from functools import partial
 from typing import NamedTuple
 
+from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders
 from minikafka.cluster.client.errors import (
     RETRIES,
     RETRY_S,
@@ -21,14 +22,13 @@ from minikafka.cluster.client.errors import (
     is_temporary,
     with_retries,
 )
-from minikafka.cluster.client.remote_cluster import RemoteCluster, TopicLeaders
-from minikafka.cluster.fetched_records import (
+from minikafka.cluster.views.fetched_records import (
     ISOLATION_LEVELS,
     Isolation,
     fetch_request,
     read_partition,
 )
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse

@@ -11,6 +11,7 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 
+from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders
 from minikafka.cluster.client.errors import (
     RETRIES,
     RETRY_S,
@@ -18,7 +19,6 @@ from minikafka.cluster.client.errors import (
     check,
     with_retries,
 )
-from minikafka.cluster.client.remote_cluster import RemoteCluster, TopicLeaders
 from minikafka.cluster.client.values import Outgoing, partition_for_key
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition

@@ -11,7 +11,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.calls import CLIENT_ID, call
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.values import (
     Headers,
@@ -19,7 +18,8 @@ from minikafka.cluster.client.values import (
     outgoing_records,
     partition_for_key,
 )
-from minikafka.cluster.fetched_records import (
+from minikafka.cluster.local_requests import CLIENT_ID, call
+from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     ISOLATION_LEVELS,
     Isolation,
@@ -27,8 +27,8 @@ from minikafka.cluster.fetched_records import (
     read_isolation,
     read_partition,
 )
-from minikafka.cluster.observe import ClusterView
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.observe import ClusterView
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -46,7 +46,7 @@ from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.cluster.client.remote_cluster import RemoteCluster
+    from minikafka.cluster.client.cluster_connections import RemoteCluster
 
 # Versions that identify topics by name; later ones use topic ids (KIP-516, KIP-951).
 _PRODUCE_VERSION = 11

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, TypeAlias, cast
 
 import msgspec
 
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 
 Headers: TypeAlias = Mapping[str, object] | Iterable[tuple[str, object]]
 """Names and values; as a list of pairs, a name can repeat."""

@@ -15,8 +15,8 @@ from minikafka.broker.broker import incarnation_id
 from minikafka.cluster.admin.topics import topic_is_ready
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.importing.segment_files import reading_files
-from minikafka.cluster.local_hosting import LocalHosting
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.nodes.local_hosting import LocalHosting
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.seeds import random_id
 from minikafka.core.log.storage import MemoryStorage
@@ -68,7 +68,10 @@ class Importer:
             load_log,
             newest_copies,
         )
-        from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
+        from minikafka.cluster.snapshots.restored_metadata import (
+            metadata_checkpoint,
+            store_metadata,
+        )
 
         hosting = cluster.hosting
         assert isinstance(hosting, LocalHosting)

@@ -19,7 +19,7 @@ from minikafka.cluster.importing.imported_logs import (
 )
 from minikafka.cluster.importing.partition_directories import find_partitions
 from minikafka.cluster.importing.segment_files import ImportRefused, reading_files
-from minikafka.cluster.restored_metadata import metadata_checkpoint, store_metadata
+from minikafka.cluster.snapshots.restored_metadata import metadata_checkpoint, store_metadata
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds, random_id

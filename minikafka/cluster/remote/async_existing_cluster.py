@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
+from minikafka.cluster.polling import Attempts
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.cluster.waiting import Attempts
 from minikafka.cluster.waits.conditions import holds
 from minikafka.core.base.arguments import checks_arguments
 

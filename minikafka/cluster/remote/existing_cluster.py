@@ -12,15 +12,15 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
+from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.client.remote_cluster import RemoteCluster
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
-from minikafka.cluster.fetched_records import Isolation
 from minikafka.cluster.listeners.cluster_listeners import security_protocol
-from minikafka.cluster.loop_thread import LoopThread
-from minikafka.cluster.partition_state import MaybeNone, PartitionState, Record
+from minikafka.cluster.polling import KAFKA_SESSION_MS, Attempts, Condition, waited_in_loop
 from minikafka.cluster.remote.remote_reader import RemoteReader
+from minikafka.cluster.runtime.loop_thread import LoopThread
+from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.security.client_settings import (
     ClientAccess,
     ClientLibrary,
@@ -28,8 +28,8 @@ from minikafka.cluster.security.client_settings import (
 )
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
-from minikafka.cluster.timing.seed_and_clock import thread_time_s, wall_ms
-from minikafka.cluster.waiting import KAFKA_SESSION_MS, Attempts, Condition, waited_in_loop
+from minikafka.cluster.views.fetched_records import Isolation
+from minikafka.cluster.views.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,

@@ -5,14 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, cast
 
+from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.errors import ConnectionLost, check
-from minikafka.cluster.client.remote_cluster import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.single_requests import RemoteClient
-from minikafka.cluster.fetched_records import ISOLATION_LEVELS, fetch_request, without_aborted
-from minikafka.cluster.loop_thread import LoopThread
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState, Record, ReplicaState
-from minikafka.cluster.waiting import is_temporary
+from minikafka.cluster.polling import is_temporary
+from minikafka.cluster.runtime.loop_thread import LoopThread
+from minikafka.cluster.views.fetched_records import (
+    ISOLATION_LEVELS,
+    fetch_request,
+    without_aborted,
+)
+from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
 from minikafka.cluster.waits.conditions import ReplicaSet
 from minikafka.cluster.waits.group_view import Group, listed_groups, read_group
 from minikafka.cluster.waits.log_progress import LogChunk, ReadableRange, RecordFinder

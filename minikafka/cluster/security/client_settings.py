@@ -8,7 +8,7 @@ from typing import Any, Literal, TypeAlias
 
 from msgspec import Struct
 
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.arguments import one_of
 from minikafka.core.security.sasl.bearer_tokens import unsecured_token
 from minikafka.core.security.sasl.login_modules import LoginModule, module_name

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from minikafka.broker.net.http.guard import is_loopback
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.client_settings import ClientAccess
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
 from minikafka.cluster.security.unenforced_configs import refuse_unenforced, unread_configs
-from minikafka.cluster.timing.seed_and_clock import wall_ms
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
 from minikafka.core.base.arguments import one_of
 from minikafka.core.base.config import NEWEST_RELEASE

@@ -18,7 +18,7 @@ from datetime import timedelta
 from functools import lru_cache
 from pathlib import Path
 
-from minikafka.cluster.timing.seed_and_clock import wall_ms
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
 from minikafka.system import hold_folder, release_folder
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 
-from minikafka.cluster.calls import call
-from minikafka.cluster.observe import ClusterView
+from minikafka.cluster.local_requests import call
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.scram_credentials import scram_credential

@@ -7,7 +7,7 @@ from typing import Any
 
 from minikafka.broker.net.socket_server import Server
 from minikafka.cluster.listeners.secure_listener import SecureListener
-from minikafka.cluster.node import Node
+from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.security.cluster_security import ClusterSecurity
 from minikafka.core.base.addresses import ClientListener
 

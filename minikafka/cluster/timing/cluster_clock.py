@@ -18,9 +18,9 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.broker import Broker
-from minikafka.cluster.hosting import Hosting
-from minikafka.cluster.local_hosting import LocalHosting
-from minikafka.cluster.node import Node
+from minikafka.cluster.nodes.hosting import Hosting
+from minikafka.cluster.nodes.local_hosting import LocalHosting
+from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.clock import TimerSource
 
 if TYPE_CHECKING:

@@ -17,8 +17,8 @@ from inspect import CO_COROUTINE
 from types import FrameType
 
 from minikafka.broker.net.steady_time import SteadyTime
-from minikafka.cluster.system_threads import Latch, SystemThread, unpatched
-from minikafka.cluster.timing.seed_and_clock import is_time_replaced, monotonic_s
+from minikafka.cluster.runtime.seed_and_clock import is_time_replaced, monotonic_s
+from minikafka.cluster.runtime.system_threads import Latch, SystemThread, unpatched
 from minikafka.system import frame_of_thread
 
 PROBE_S = 0.1

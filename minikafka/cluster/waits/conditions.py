@@ -1,6 +1,6 @@
 """The conditions of the predefined waits, with the messages for unmet conditions.
 
-Each function returns a `Condition` for `waiting.py`. It works for a cluster of this process and for any
+Each function returns a `Condition` for `polling.py`. It works for a cluster of this process and for any
 Kafka cluster over TCP.
 """
 
@@ -10,7 +10,7 @@ import inspect
 from collections.abc import Callable, Collection, Iterable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from minikafka.cluster.waiting import Condition, Unfinished
+from minikafka.cluster.polling import Condition, Unfinished
 from minikafka.core.base.words import counted
 
 if TYPE_CHECKING:

@@ -18,7 +18,7 @@ from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
-    from minikafka.cluster.partition_state import MaybeNone
+    from minikafka.cluster.views.partition_state import MaybeNone
 
 _NAMED = 9
 """The last version of OffsetFetch that has the names of topics."""

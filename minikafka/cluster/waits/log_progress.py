@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
-from minikafka.cluster.fetched_records import consumer_records
-from minikafka.cluster.partition_state import Record
-from minikafka.cluster.waiting import Unfinished
+from minikafka.cluster.polling import Unfinished
+from minikafka.cluster.views.fetched_records import consumer_records
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import counted

@@ -14,10 +14,10 @@ from typing import Any
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.cluster.calls import CLIENT_ID
-from minikafka.cluster.fetched_records import without_aborted
-from minikafka.cluster.observe import ClusterView, unknown_topic
+from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.overview import Overview
+from minikafka.cluster.views.fetched_records import without_aborted
+from minikafka.cluster.views.observe import ClusterView, unknown_topic
 from minikafka.cluster.waits.conditions import ReplicaSet
 from minikafka.cluster.waits.group_view import Group, committed_offsets, groups_at, read_group
 from minikafka.cluster.waits.log_progress import (

@@ -9,9 +9,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Protocol
 
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
+from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.overview import Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState
-from minikafka.cluster.request_faults import RequestFaults
+from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.waiting import Attempts, Condition, Countdown, default_timeout_s
+from minikafka.cluster.polling import Attempts, Condition, Countdown, default_timeout_s
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
@@ -19,7 +19,7 @@ from minikafka.core.base.arguments import checks_arguments
 
 if TYPE_CHECKING:
     from minikafka.cluster.overview import Overview
-    from minikafka.cluster.partition_state import Record
+    from minikafka.cluster.views.partition_state import Record
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
 

@@ -16,7 +16,7 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.fetched_records import whole_batches, without_aborted
+from minikafka.cluster.views.fetched_records import whole_batches, without_aborted
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId, TopicPartition

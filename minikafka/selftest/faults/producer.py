@@ -11,7 +11,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.client.single_requests import Client, ProducerIdResult
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 if TYPE_CHECKING:

@@ -16,8 +16,8 @@ from contextlib import contextmanager
 from random import Random
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.fetched_records import FETCH_VERSION, fetch_request
-from minikafka.cluster.waiting import cancel_and_wait
+from minikafka.cluster.polling import cancel_and_wait
+from minikafka.cluster.views.fetched_records import FETCH_VERSION, fetch_request
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import (

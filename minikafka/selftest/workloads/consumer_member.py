@@ -16,14 +16,14 @@ from dataclasses import dataclass
 from random import Random
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
-from minikafka.cluster.client.remote_cluster import (
+from minikafka.cluster.client.cluster_connections import (
     RemoteCluster,
     TopicLeaders,
     parse_bootstrap_servers,
 )
-from minikafka.cluster.fetched_records import fetch_request, read_partition
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.views.fetched_records import fetch_request, read_partition
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, short_id
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH

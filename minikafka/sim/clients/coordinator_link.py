@@ -9,9 +9,9 @@ import asyncio
 from random import Random
 from typing import Any
 
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import ConnectionLost, check
-from minikafka.cluster.client.remote_cluster import parse_bootstrap_servers
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey

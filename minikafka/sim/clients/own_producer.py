@@ -11,12 +11,12 @@ from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
-from minikafka.cluster.client.remote_cluster import (
+from minikafka.cluster.client.cluster_connections import (
     RemoteCluster,
     TopicLeaders,
     parse_bootstrap_servers,
 )
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.core.records.batch_builder import build_batch

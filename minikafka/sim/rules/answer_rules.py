@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from minikafka.broker.partition import Partition
-from minikafka.cluster.fetched_records import consumer_records
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.fetched_records import consumer_records
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset, TopicId, TopicPartition
 from minikafka.core.records.batch import Batch, split_batches, stamp

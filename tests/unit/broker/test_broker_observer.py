@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from minikafka import AsyncCluster
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.network import Network
-from minikafka.cluster.hosting import BrokerLocation
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.local_hosting import LocalHosting
+from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.wire.codec import encode_request

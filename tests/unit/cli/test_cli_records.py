@@ -12,7 +12,7 @@ from minikafka.cli.consume_command import FORMATS
 from minikafka.cli.produce_command import batches, record_of_line
 from minikafka.cli.stdin_lines import read_chunks, split_lines
 from minikafka.cluster.client.values import Outgoing
-from minikafka.cluster.partition_state import Record
+from minikafka.cluster.views.partition_state import Record
 
 RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
 

@@ -4,7 +4,7 @@ import json
 from contextlib import closing
 
 from minikafka.cli import main
-from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.nodes.file_storage import FileStorage
 from tests.unit.core.log.test_set_aside import filled_log
 
 

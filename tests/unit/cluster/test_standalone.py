@@ -11,7 +11,7 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.cluster.data_directory import DataDirectoryRefused
+from minikafka.cluster.nodes.data_directory import DataDirectoryRefused
 from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions, cluster_id_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.controller_commands import CreateTopics, NewTopic

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState, ReplicaState
+from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.steps import at_once
 from minikafka.http.changes import change_steps, offsets_event
 from tests.house.tree import ROOT

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState, ReplicaState
+from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.steps import at_once
 from minikafka.http.changes import change_steps, offsets_event
 

@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState, ReplicaState
+from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.quotas.quota_manager import ClientRate
 from minikafka.http.metrics import METRICS, Metrics
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.cluster.calls import call
+from minikafka.cluster.local_requests import call
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.partition_state import PartitionState
+from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.cluster.waits.summary import LINES_MAX, summary

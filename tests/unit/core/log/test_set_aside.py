@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 
-from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log import set_aside

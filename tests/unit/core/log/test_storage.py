@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cluster.file_storage import FileStorage
+from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.storage import MemoryStorage, Storage

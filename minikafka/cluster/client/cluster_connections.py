@@ -1,0 +1,447 @@
+"""RemoteCluster: the connections to the brokers of any Kafka cluster.
+
+It finds brokers and leaders with Metadata requests, has one connection for each broker, and sends
+each request to the right one. It does not retry: call `topics` again after an error. Counterpart:
+the network code of the Java clients.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from minikafka.cluster.client.admin_client import AdminClient
+from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, check
+from minikafka.cluster.views.fetched_records import FETCH_VERSION, whole_batches
+from minikafka.core.base.addresses import check_host
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
+from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from random import Random
+
+    from minikafka.cluster.client.client_security import ClientSecurity
+
+CLIENT_ID = "minikafka"
+REQUEST_TIMEOUT_S = 30.0
+PLAINTEXT_HINT = (
+    "if it expects TLS or SASL, name a file with the settings (--command-config, for pytest "
+    "--kafka-command-config), or use the address of a PLAINTEXT listener"
+)
+_DEFAULT_CONFIG_SOURCE = 5
+
+
+@dataclass(frozen=True, slots=True)
+class RemoteBroker:
+    """A broker as advertised."""
+
+    broker_id: int
+    host: str
+    port: int
+    rack: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class RemotePartition:
+    """A partition in a Metadata response; `leader` is -1 if there is none."""
+
+    number: int
+    leader: int
+    leader_epoch: int
+    replicas: tuple[int, ...]
+    isr: tuple[int, ...]
+    offline: tuple[int, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class RemoteTopic:
+    """A topic in a Metadata response; if `error` is set, it has no partitions."""
+
+    name: str
+    topic_id: str | None
+    is_internal: bool
+    error: ErrorCode
+    partitions: tuple[RemotePartition, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class TopicConfig:
+    """One config of a topic; `given` is True if it was set for the topic or the brokers."""
+
+    name: str
+    value: str | None
+    given: bool
+
+
+def parse_bootstrap_servers(text: str) -> list[tuple[str, int]]:
+    """Return the (host, port) pairs of `host:port,host:port`; the port defaults to 9092.
+
+    Raises:
+        ValueError: there is no address, or one is malformed.
+    """
+    addresses = []
+    for item in filter(None, (part.strip() for part in text.split(","))):
+        # As Kafka's clients, ignore a protocol: PLAINTEXT://host:port.
+        host, colon, port = item.rpartition("://")[2].rpartition(":")
+        if not colon or port.endswith("]"):
+            host = item.rpartition("://")[2]
+            port = "9092"
+        if not host or not port.isdecimal() or not 0 < int(port) < 65_536:
+            raise ValueError(f"an address must look like host:port, not {item!r}")
+        bare = host.strip("[]")
+        check_host("the host of a bootstrap server", bare)
+        addresses.append((bare, int(port)))
+    if not addresses:
+        raise ValueError("name at least one bootstrap server: host:port")
+    return addresses
+
+
+class RemoteCluster:
+    """A client of a Kafka cluster, created by `connect` and ended by `close`.
+
+    Attributes:
+        brokers: the brokers of the last Metadata response, by id.
+        controller: id of the broker for admin requests, or -1.
+        cluster_id: from the last Metadata response.
+    """
+
+    def __init__(
+        self,
+        bootstrap: list[tuple[str, int]],
+        timeout_s: float,
+        security: ClientSecurity | None = None,
+    ) -> None:
+        self.brokers: dict[int, RemoteBroker] = {}
+        self.controller = -1
+        self.cluster_id: str | None = None
+        self._open = ClientConnection.open if security is None else security.open
+        self._bootstrap = bootstrap
+        self._timeout_s = timeout_s
+        self._connections: dict[int, ClientConnection] = {}
+
+    @classmethod
+    async def connect(
+        cls,
+        bootstrap_servers: str,
+        timeout_s: float = REQUEST_TIMEOUT_S,
+        security: ClientSecurity | None = None,
+    ) -> RemoteCluster:
+        """Connect to a cluster and fetch the list of its brokers.
+
+        Args:
+            security: TLS and SASL; None connects to PLAINTEXT listeners.
+
+        Raises:
+            ConnectionLost: none of the bootstrap servers answers.
+            KafkaError: a broker refuses the login.
+            TlsRefused: client and broker cannot agree on TLS.
+            ValueError: `bootstrap_servers` is malformed.
+        """
+        cluster = cls(parse_bootstrap_servers(bootstrap_servers), timeout_s, security)
+        try:
+            await cluster.topics([])
+        except ConnectionClosed as error:
+            await cluster.close()
+            hint = PLAINTEXT_HINT if security is None else security.hint
+            raise ConnectionLost(f"{error}; {hint}") from None
+        except BaseException:
+            await cluster.close()
+            raise
+        return cluster
+
+    async def close(self) -> None:
+        """Close all connections."""
+        while self._connections:
+            _, connection = self._connections.popitem()
+            await connection.close()
+
+    async def topics(
+        self, names: Iterable[str] | None = None, *, create: bool = False
+    ) -> dict[str, RemoteTopic]:
+        """Return topics by name, and update the list of brokers.
+
+        Args:
+            names: None returns all topics, an empty list none.
+            create: let the broker create missing topics, if its config allows it.
+        """
+        wanted = None if names is None else [{"name": name, "topic_id": None} for name in names]
+        shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
+        answer = await self._ask_anyone(ApiKey.METADATA, shape)
+        self.controller = int(answer.controller_id)
+        self.cluster_id = optional(answer, "cluster_id", None)
+        self.brokers = {
+            int(each.node_id): RemoteBroker(each.node_id, each.host, each.port, each.rack)
+            for each in answer.brokers
+        }
+        return {topic.name: _remote_topic(topic) for topic in answer.topics}
+
+    async def topic(self, name: str, *, create: bool = False) -> RemoteTopic:
+        """Return one topic.
+
+        Raises:
+            KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION or LEADER_NOT_AVAILABLE.
+        """
+        found = (await self.topics([name], create=create))[name]
+        check(found.error, f"topic {name!r}")
+        return found
+
+    async def configs(self, of: str | int) -> list[TopicConfig]:
+        """Return the configs of a topic, or of the broker with an id, ordered by name."""
+        return [
+            TopicConfig(entry.name, entry.value, entry.config_source != _DEFAULT_CONFIG_SOURCE)
+            for entry in await self.admin.describe_configs(of)
+        ]
+
+    @property
+    def admin(self) -> AdminClient:
+        """An admin client that uses these connections."""
+        return AdminClient(self.send)
+
+    async def send(
+        self, broker_id: int | None, key: ApiKey, shape: Shape, highest: int | None
+    ) -> Any:
+        """Send a request of an `AdminClient`."""
+        if broker_id is not None:
+            if broker_id not in self.brokers:
+                await self.topics([])
+            return await self.request(broker_id, key, shape, highest)
+        controller = self._controller()
+        try:
+            await self._connection(controller)
+        except ConnectionLost:
+            # Nothing was sent. Since KIP-590, every broker forwards to the controller.
+            return await self._ask_anyone(key, shape)
+        return await self.request(controller, key, shape, highest)
+
+    async def list_offsets(
+        self,
+        topic: str,
+        leader: int,
+        partitions: Sequence[int],
+        timestamp: int,
+        isolation: int | None,
+    ) -> dict[int, int]:
+        """Return the offset at a time (-1 latest, -2 earliest) for partitions of one leader.
+
+        Args:
+            isolation: None also counts the records above the high watermark, as Kafka's tools do.
+        """
+        wanted = [
+            {"partition_index": number, "current_leader_epoch": -1, "timestamp": timestamp}
+            for number in partitions
+        ]
+        shape: Shape = {
+            "replica_id": -2 if isolation is None else -1,
+            "isolation_level": isolation or 0,
+            "topics": [{"name": topic, "partitions": wanted}],
+        }
+        answer = await self.request(leader, ApiKey.LIST_OFFSETS, shape)
+        offsets = {}
+        for result in answer.topics[0].partitions:
+            check(result.error_code)
+            offsets[int(result.partition_index)] = int(result.offset)
+        return offsets
+
+    async def fetch(
+        self, leader: int, request: FetchRequest
+    ) -> dict[TopicPartition, FetchPartitionResponse]:
+        """Send a request of `fetch_request`; return the results, for `read_partition`."""
+        answer: FetchResponse = await self.request(leader, ApiKey.FETCH, request, FETCH_VERSION)
+        check(answer.error_code)
+        return {
+            TopicPartition(topic.name or "", each.index): each
+            for topic in answer.topics
+            for each in topic.partitions
+        }
+
+    async def request(
+        self,
+        broker_id: int,
+        key: ApiKey,
+        request: object,
+        highest: int | None = None,
+        *,
+        version: int | None = None,
+    ) -> Any:
+        """Send a request to a broker, and return the response; None for Produce with acks=0.
+
+        Args:
+            request: a shape, or the request itself.
+            highest: the newest version to use; None for any.
+            version: the only version to use.
+
+        Raises:
+            KafkaError: LEADER_NOT_AVAILABLE if the broker is unknown, such as -1.
+            ConnectionLost: the broker does not answer. The next request connects again.
+        """
+        try:
+            connection = await self._connection(broker_id)
+            version = connection.version(key, highest) if version is None else version
+            if isinstance(request, Mapping):
+                request = build_request(key, version, request)
+            answer = await connection.request(key, version, request)
+        except ConnectionLost:
+            if broker_id in self._connections:
+                await self._connections.pop(broker_id).close()
+            raise
+        return _with_batches(answer) if key is ApiKey.FETCH else answer
+
+    async def _connection(self, broker_id: int) -> ClientConnection:
+        """Return the connection to a broker; the first call opens it."""
+        known = self._connections.get(broker_id)
+        if known is not None:
+            return known
+        broker = self.brokers.get(broker_id)
+        if broker is None:
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, "a partition has no leader")
+        made = await self._open(broker.host, broker.port, CLIENT_ID, self._timeout_s)
+        # Another caller may have opened one meanwhile; keep the first.
+        if broker_id in self._connections:
+            await made.close()
+            return self._connections[broker_id]
+        self._connections[broker_id] = made
+        return made
+
+    def _controller(self) -> int:
+        return (
+            self.controller
+            if self.controller in self.brokers
+            else min(self.brokers, default=-1)
+        )
+
+    async def _ask_anyone(self, key: ApiKey, shape: Shape) -> Any:
+        """Return the response of the first broker that answers."""
+        failure: ConnectionLost | None = None
+        for broker_id in [*self._connections, *sorted(self.brokers)]:
+            try:
+                return await self.request(broker_id, key, shape)
+            except ConnectionLost as error:
+                failure = error
+        for host, port in self._bootstrap:
+            try:
+                connection = await self._open(host, port, CLIENT_ID, self._timeout_s)
+            except ConnectionLost as error:
+                failure = error
+                continue
+            try:
+                return await connection.ask(key, shape)
+            except ConnectionLost as error:
+                failure = error
+            finally:
+                await connection.close()
+        assert failure is not None
+        raise failure
+
+
+def _remote_topic(topic: Any) -> RemoteTopic:
+    topic_id = optional(topic, "topic_id", None)
+    partitions = [
+        RemotePartition(
+            number=int(each.partition_index),
+            leader=int(each.leader_id),
+            leader_epoch=int(optional(each, "leader_epoch", -1)),
+            replicas=tuple(each.replica_nodes),
+            isr=tuple(each.isr_nodes),
+            offline=tuple(optional(each, "offline_replicas", ())),
+        )
+        for each in topic.partitions
+    ]
+    return RemoteTopic(
+        name=topic.name,
+        topic_id=None if topic_id is None else str(topic_id),
+        is_internal=bool(topic.is_internal),
+        error=ErrorCode(topic.error_code),
+        partitions=tuple(sorted(partitions, key=lambda each: each.number)),
+    )
+
+
+def _with_batches(answer: FetchResponse) -> FetchResponse:
+    """Return a response with the batches parsed, as a response in this process has them."""
+    return changed(
+        answer,
+        topics=[
+            changed(
+                topic,
+                partitions=[
+                    changed(each, batches=whole_batches(each.records))
+                    for each in topic.partitions
+                ],
+            )
+            for topic in answer.topics
+        ],
+    )
+
+
+class TopicLeaders:
+    """The leaders of some topics' partitions, and the topic ids."""
+
+    def __init__(self, cluster: RemoteCluster, names: Iterable[str]) -> None:
+        self._cluster = cluster
+        self._names = tuple(names)
+        self._topics: dict[str, RemoteTopic] = {}
+        self._ids: dict[str, uuid.UUID] = {}
+
+    @property
+    def known(self) -> bool:
+        """True if leaders are stored. They may be outdated."""
+        return bool(self._topics)
+
+    def forget(self) -> None:
+        """Drop the stored leaders, so that the client requests metadata again."""
+        self._topics = {}
+
+    async def refresh(self, *, create: bool = False) -> None:
+        """Request metadata; raises ConnectionLost, or KafkaError if a topic does not exist.
+
+        Args:
+            create: let the broker create missing topics, if its config allows it.
+        """
+        found = await self._cluster.topics(self._names, create=create)
+        for topic in found.values():
+            check(topic.error, f"topic {topic.name!r}")
+            if topic.topic_id is not None:  # Kafka has them since 2.8
+                self._ids[topic.name] = uuid.UUID(topic.topic_id)
+        self._topics = found
+
+    async def learn(self, draws: Random) -> None:
+        """Wait until the names and ids of all topics are stored."""
+        backoff = Backoff(draws)
+        while not self.known:
+            try:
+                await self.refresh()
+            except (ConnectionLost, KafkaError):
+                await backoff.wait()
+
+    def topic_id(self, name: str) -> uuid.UUID:
+        """Return the id of a stored topic."""
+        return self._ids[name]
+
+    def name(self, topic_id: uuid.UUID) -> str:
+        """Return the name of a stored topic."""
+        return next(name for name, known in self._ids.items() if known == topic_id)
+
+    def partition_count(self, name: str) -> int:
+        """Return the number of partitions of a topic whose leaders are stored."""
+        return len(self._topics[name].partitions)
+
+    def leader(self, place: TopicPartition) -> int:
+        """Return the leader of a partition; raises KafkaError LEADER_NOT_AVAILABLE."""
+        topic = self._topics.get(place.topic)
+        for partition in () if topic is None else topic.partitions:
+            if partition.number == place.partition and partition.leader >= 0:
+                return partition.leader
+        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no leader")
+
+    def by_leader(self, places: Iterable[TopicPartition]) -> dict[int, list[TopicPartition]]:
+        """Return the partitions of each leader; raises KafkaError LEADER_NOT_AVAILABLE."""
+        led: dict[int, list[TopicPartition]] = {}
+        for place in places:
+            led.setdefault(self.leader(place), []).append(place)
+        return led

@@ -1,0 +1,227 @@
+"""Faults of the brokers of a cluster, on sockets and in a simulation.
+
+This module checks a call. The cluster's `Hosting` carries it out and publishes the fault.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+
+from minikafka import faults
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.faults.broker_changes import changed_broker
+from minikafka.cluster.faults.network_faults import ClusterNetwork
+from minikafka.cluster.forwarding import of_broker
+from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.config_keys import ConfigInput
+from minikafka.faults import CrashMode
+
+
+@checks_arguments
+class BrokerFaults:
+    """The part of `AsyncCluster` that breaks and repairs brokers."""
+
+    def __init__(self, brokers: Brokers, security: SecurityPlan) -> None:
+        self._brokers = brokers
+        self._security = security
+        self._pauses: dict[int, object] = {}  # identifies the latest pause of each broker
+
+    async def crash(self, broker: int, mode: CrashMode = "kill") -> None:
+        """Kill a broker. It stays down until `restart`.
+
+        Args:
+            broker: id of the broker.
+            mode: "kill" ends the process as `kill -9` does: its connections are reset and its
+                data stays. "power" switches its machine off: its peers notice only by timeouts,
+                and data that was not flushed is lost.
+
+        Raises:
+            RuntimeError: the broker is not running.
+        """
+        fault = faults.Crash(broker, mode)
+        self._brokers.running(broker)
+        await self._brokers.hosting.crash(broker, fault.mode)
+
+    async def restart(
+        self,
+        broker: int,
+        *,
+        port: int | None = None,
+        version: str | float | None = None,
+        config: Mapping[str, ConfigInput] | None = None,
+    ) -> None:
+        """Start a broker that is down, with the data it kept. Changes stay for later restarts.
+
+        Returns when the broker listens. To wait until it has caught up, wait for the ISR:
+        `wait_until(lambda: broker in cluster.isr(topic, partition))`.
+
+        Args:
+            broker: id of the broker.
+            port: another port for clients; 0 picks a free one. `bootstrap_servers` then has it.
+            version: another release of Apache Kafka, as in a rolling upgrade. It cannot be older
+                than the cluster's `version`, whose feature levels stay.
+            config: broker configs to change, by Kafka's names.
+
+        Raises:
+            ConfigError: a config is invalid, or is an id or a list of listeners.
+            OSError: the broker's port is in use.
+            RuntimeError: the broker is running or does not exist.
+            ValueError: the port or the version is invalid.
+        """
+        self._require_down(broker, self._brokers.starts)
+        fault = faults.Restart(broker, port, version, dict(config) if config else None)
+        with changed_broker(self._brokers, fault):
+            await self._brokers.hosting.restart(broker, fault)
+
+    def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a broker that is down with an empty one.
+
+        Its logs are lost. If it was a voter, it returns as an observer of the metadata quorum
+        (KIP-853): remove the old vote with `remove_voter`, and add the new one with `add_voter`.
+
+        Raises:
+            RuntimeError: the broker is running or does not exist.
+        """
+        self._require_down(broker, self._brokers.ids)
+        self._brokers.hosting.replace_disk(broker)
+
+    async def stop(self, broker: int) -> None:
+        """Shut a broker down cleanly: its leaderships move to other brokers first.
+
+        `restart` starts it again.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        if self._brokers.running(broker).paused:
+            self.resume(broker)
+        await self._brokers.hosting.stop(broker)
+
+    def pause(self, broker: int, seconds: float | None = None) -> None:
+        """Freeze a broker, as SIGSTOP or a long garbage collection does, until `resume`.
+
+        Its connections stay open, and it sends no responses.
+
+        Args:
+            broker: id of the broker.
+            seconds: resume the broker after this time.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        fault = faults.Pause(broker, seconds)
+        node = self._brokers.running(broker)
+        hosting = self._brokers.hosting
+        node.pause()
+        hosting.pause(broker, fault.seconds)
+        self._pauses[broker] = pause = object()
+
+        def end() -> None:
+            is_same = self._pauses[broker] is pause and self._brokers.nodes.get(broker) is node
+            if is_same and node.paused:
+                self.resume(broker)
+
+        if seconds is not None:
+            hosting.time.call_at(hosting.time.time() + seconds, end)
+
+    def resume(self, broker: int) -> None:
+        """Let a paused broker continue with the requests that arrived during the pause.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        self._brokers.running(broker).resume()
+        self._brokers.hosting.resume(broker)
+
+    def isolate(self, broker: int) -> None:
+        """Cut a broker off from all other brokers until `network.heal()`.
+
+        Clients still reach it.
+
+        Raises:
+            RuntimeError: the broker does not exist, or the cluster is not started.
+        """
+        if broker not in self._brokers.ids:
+            raise RuntimeError(f"there is no broker {broker}")
+        others = [each for each in self._brokers.ids if each != broker]
+        ClusterNetwork(self._brokers).partition(broker, others)
+
+    def freeze_metadata(self, broker: int) -> None:
+        """Let a broker keep sending its present metadata to clients, as one that lags does.
+
+        Its responses to Metadata, FindCoordinator, DescribeCluster and DescribeTopicPartitions
+        keep the present brokers, topics and leaders, until `thaw_metadata` or a restart. The
+        broker itself still follows the controller: it replicates, and leads or resigns.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        view = self._brokers.running(broker).broker.metadata
+        view.frozen = view.shown
+        self._brokers.hosting.publish(faults.FreezeMetadata(broker))
+
+    def thaw_metadata(self, broker: int) -> None:
+        """Let a broker send current metadata again, after `freeze_metadata`.
+
+        Raises:
+            RuntimeError: the broker is not running or does not exist.
+        """
+        self._brokers.running(broker).broker.metadata.frozen = None
+        self._brokers.hosting.publish(faults.ThawMetadata(broker))
+
+    def rotate_certificate(
+        self, broker: int, *, expired: bool = False, trusted: bool = True
+    ) -> None:
+        """Give a broker a new certificate, which also stays through restarts.
+
+        Open connections go on, and new connections of clients get the new certificate. A call
+        without options repairs the broker.
+
+        Args:
+            broker: id of the broker, which may be down.
+            expired: the certificate ended yesterday.
+            trusted: with False, an authority that is not in `ca_file` signs it.
+
+        Raises:
+            RuntimeError: the broker does not exist.
+            ValueError: the cluster is simulated, has no TLS, or has a keystore of its own.
+        """
+        if broker not in self._brokers.ids:
+            raise RuntimeError(f"there is no broker {broker}")
+        hosting = self._brokers.hosting
+        keys = self._security.new_keys(expired=expired, trusted=trusted)
+        self._brokers.rotated_keys[broker] = keys
+        if broker in self._brokers.nodes:
+            self._brokers.nodes[broker].use_keys(keys)
+        hosting.publish(faults.RotateCertificate(broker, expired, trusted))
+
+    def _require_down(self, broker: int, known: Container[int]) -> None:
+        if broker in self._brokers.nodes:
+            raise RuntimeError(f"broker {broker} is running")
+        if broker not in known:
+            raise RuntimeError(f"there is no broker {broker}")
+
+
+class BrokerHandle:
+    """One broker of an `AsyncCluster`, with the cluster's methods for it."""
+
+    def __init__(self, cluster: object, broker: int) -> None:
+        self.id = broker
+        self._cluster = cluster
+
+    stop = of_broker(BrokerFaults.stop)
+    crash = of_broker(BrokerFaults.crash)
+    restart = of_broker(BrokerFaults.restart)
+    pause = of_broker(BrokerFaults.pause)
+    resume = of_broker(BrokerFaults.resume)
+    isolate = of_broker(BrokerFaults.isolate)
+    replace_disk = of_broker(BrokerFaults.replace_disk)
+    freeze_metadata = of_broker(BrokerFaults.freeze_metadata)
+    thaw_metadata = of_broker(BrokerFaults.thaw_metadata)
+    rotate_certificate = of_broker(BrokerFaults.rotate_certificate)
+    start = restart
+
+    async def power_off(self) -> None:
+        """An alias of `crash("power")`."""
+        await self.crash("power")

@@ -1,0 +1,183 @@
+"""Breaks single requests of clients, and shows the requests: `cluster.faults`, `cluster.requests`.
+
+`AsyncCluster` and `Cluster` share these methods. `Cluster` runs them on its own event loop.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from minikafka.broker.requests.request_journal import ClientTraffic
+from minikafka.cluster.views.observe import ClusterView
+from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.seeds import Seeds
+
+if TYPE_CHECKING:
+    from uuid import UUID
+
+    from minikafka.broker.requests.fault_rule import FaultRule
+    from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.broker.requests.request_log import RequestLog
+
+T = TypeVar("T")
+
+
+@checks_arguments
+class RequestFaults:
+    """The fault rules of a cluster: `cluster.faults`. Iterate over it to see the active ones.
+
+    Args:
+        run: calls a function on the event loop of the brokers and returns its result.
+    """
+
+    def __init__(
+        self,
+        traffic: ClientTraffic,
+        seeds: Seeds,
+        view: ClusterView,
+        brokers: Callable[[], Sequence[int]],
+        run: Callable[..., Any] = lambda function, *args: function(*args),
+    ) -> None:
+        self._traffic = traffic
+        self._seeds = seeds
+        self._view = view
+        self._brokers = brokers
+        self._run = run
+
+    def on(self, run: Callable[..., Any]) -> RequestFaults:
+        """Return the same rules for callers outside of the event loop."""
+        return RequestFaults(self._traffic, self._seeds, self._view, self._brokers, run)
+
+    def add(self, rule: FaultRule) -> ActiveFault:
+        """Apply a rule to the requests that come from now on.
+
+        Use the returned object in a `with` statement to remove the rule at its end, or call its
+        `remove`. Its attribute `fired` is the number of requests that the rule has changed.
+
+        Raises:
+            ValueError: the rule names a broker that does not exist.
+        """
+        from minikafka.broker.requests.fault_rule import FaultRule
+
+        if not isinstance(rule, FaultRule):
+            raise TypeError(f"rule must be a FaultRule, not {rule!r}")
+        brokers = tuple(self._brokers())
+        if rule.broker is not None and rule.broker not in brokers:
+            ids = ", ".join(map(str, brokers))
+            raise ValueError(f"there is no broker {rule.broker!r}: the brokers are {ids}")
+        return self._run(self._add, rule)  # type: ignore[no-any-return]  # what `_add` returns
+
+    def _add(self, rule: FaultRule) -> ActiveFault:
+        # Imported with the first rule, because most clusters have none.
+        from minikafka.broker.requests.fault_rules import FaultRules
+
+        rules = self._traffic.rules
+        if rules is None:
+            rules = self._traffic.rules = FaultRules(
+                lambda name: self._seeds.generator(name).random
+            )
+        self._traffic.rules_added += 1
+        return rules.add(rule, lambda fault: self._run(rules.remove, fault))
+
+    def request_log(self) -> RequestLog:
+        """Return the requests of clients so far."""
+        from minikafka.broker.requests.request_log import RequestLog
+
+        return RequestLog(self._traffic.journal, self._topic_name)
+
+    def _topic_name(self, topic_id: UUID) -> str | None:
+        """Return the name of a topic, or None if the topic no longer exists."""
+        try:
+            return self._view.image().topic_names.get(topic_id)
+        except KafkaError:
+            return None  # no broker is running
+
+    def clear(self) -> None:
+        """Remove all rules. Requests that a rule holds continue."""
+        if self._traffic.rules is not None:
+            self._run(self._traffic.rules.clear)
+
+    def __iter__(self) -> Iterator[ActiveFault]:
+        """Return the rules that can still fire, oldest first."""
+        return iter(() if self._traffic.rules is None else self._traffic.rules.active)
+
+    def __len__(self) -> int:
+        return 0 if self._traffic.rules is None else len(self._traffic.rules.active)
+
+    def fail_next(
+        self,
+        api: str | int | None,
+        error: str | int,
+        *,
+        topic: str | None = None,
+        partition: int | None = None,
+        broker: int | None = None,
+        client_id: str | None = None,
+        group: str | None = None,
+        times: int = 1,
+    ) -> ActiveFault:
+        """Answer the next matching request with an error, without the effect of the request.
+
+        The arguments after `error` limit the requests, as in `FaultRule`. With `topic` or
+        `partition`, only these partitions of a request fail.
+
+        Args:
+            api: name of the API, for example "Produce"; None matches every API.
+            error: name or number of the error code, for example "NOT_LEADER_OR_FOLLOWER".
+            times: number of requests that fail.
+
+        Raises:
+            ValueError: the API, the error or the broker does not exist.
+        """
+        from minikafka.broker.requests.fault_rule import FaultRule
+
+        rule = FaultRule(
+            api,
+            error=error,
+            topic=topic,
+            partition=partition,
+            broker=broker,
+            client_id=client_id,
+            group=group,
+            times=times,
+        )
+        return self.add(rule)
+
+    def lose_response(
+        self,
+        api: str | int | None,
+        *,
+        topic: str | None = None,
+        partition: int | None = None,
+        broker: int | None = None,
+        client_id: str | None = None,
+        group: str | None = None,
+        times: int = 1,
+    ) -> ActiveFault:
+        """Let the next matching request take effect, and close the connection instead of responding.
+
+        The arguments after `api` limit the requests, as in `FaultRule`.
+
+        Args:
+            api: name of the API, for example "Produce"; None matches every API.
+            times: number of responses that are lost.
+
+        Raises:
+            ValueError: the API or the broker does not exist.
+        """
+        from minikafka.broker.requests.fault_rule import FaultRule
+
+        rule = FaultRule(
+            api,
+            drop=True,
+            after=True,
+            topic=topic,
+            partition=partition,
+            broker=broker,
+            client_id=client_id,
+            group=group,
+            times=times,
+        )
+        return self.add(rule)

@@ -1,0 +1,325 @@
+"""Brokers in this process with their logs in files, for the argument `data`.
+
+The folder has a data directory `broker-N` for each broker, and `cluster.json` with what the next
+start must know before a broker runs. A running cluster locks the folder.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import shutil
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Any
+from uuid import UUID
+
+import msgspec
+from msgspec.structs import replace
+
+from minikafka.broker.net.network import Network
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.nodes.data_directory import DataDirectory
+from minikafka.cluster.nodes.file_storage import FileStorage
+from minikafka.cluster.nodes.hosting import BrokerLocation, DataDirectoryRefused, Directories
+from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.ids import METADATA_PARTITION
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.checkpoint import DamagedFile
+from minikafka.core.log.fail_stop import is_storage_error
+from minikafka.faults import Restart, named
+from minikafka.system import close_locked, expand_home, fsync_directory, open_locked
+
+# Logging configurations may use this released name.
+logger = logging.getLogger("minikafka.cluster.file_hosting")
+
+CLUSTER_FILE = "cluster.json"
+
+
+class StoredCluster(msgspec.Struct):
+    """The content of `cluster.json`.
+
+    Args:
+        first_brokers: ids of the brokers with which the cluster began.
+        first_voters: the id of each first voter's disk.
+        racks: of the brokers that the cluster has now, by their ids.
+        last_broker: the highest id so far; a retired broker keeps its id and its files.
+        runs: how often brokers were started; with 0 the folder has nothing of value.
+        unfinished_inputs: the topics that `minikafka up --input` has begun to fill, each with
+            the value of `runs` at that time.
+    """
+
+    cluster_id: str
+    first_brokers: tuple[int, ...]
+    first_voters: dict[int, UUID] = {}
+    racks: dict[int, str | None] = {}
+    last_broker: int = 0
+    runs: int = 0
+    unfinished_inputs: dict[str, int] = {}
+
+
+def stored_cluster(folder: str | Path) -> StoredCluster | None:
+    """Return the cluster in a folder, or None if the folder is empty or missing.
+
+    Raises:
+        DataDirectoryRefused: the folder has other files, or `cluster.json` cannot be read.
+    """
+    path = Path(expand_home(folder))
+    file = path / CLUSTER_FILE
+    with _refusals(path):
+        names = sorted(os.listdir(path)) if path.exists() else []
+        if CLUSTER_FILE in names:
+            try:
+                return msgspec.json.decode(file.read_bytes(), type=StoredCluster)
+            except msgspec.DecodeError as error:
+                message = f"{file} is damaged: {error}. Restore it from a backup"
+                raise DataDirectoryRefused(message) from error
+    if "meta.properties" in names:
+        raise DataDirectoryRefused(
+            f"{path} has the logs of a single broker: use it with minikafka broker --data, or "
+            "start with its topics in an empty folder, with --import"
+        )
+    for name in names:
+        if not name.startswith((".", "lost+found")):
+            raise DataDirectoryRefused(
+                f"{path} has no {CLUSTER_FILE}, but other files such as {name}. Use an empty folder"
+            )
+    return None
+
+
+@contextmanager
+def _refusals(path: Path) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise DataDirectoryRefused(f"cannot use {path}: {error.strerror or error}") from error
+
+
+class FileHosting(LocalHosting):
+    """All brokers in this process, with their files below one folder; valid after `load`.
+
+    Attributes:
+        deleted: set when a broker has noticed that the whole folder is gone.
+    """
+
+    def __init__(self, network: Network, clock: LoopClock, seeds: Seeds, folder: str) -> None:
+        super().__init__(network, clock, seeds)
+        self.path = Path(folder)
+        self._lock: int | None = None
+        self._open: dict[int, DataDirectory] = {}
+        self._failures: dict[int, OSError] = {}
+        self._halting: dict[int, asyncio.Task[None]] = {}
+        # The brokers whose files may differ from what their last process has left.
+        self._from_files: set[int] = set()
+        self._restore_handler: Callable[[], None] | None = None
+        self.deleted = asyncio.Event()
+
+    def load(self, new: StoredCluster, voters: int, *, is_given: bool) -> StoredCluster:
+        """Lock the folder, and return the cluster there; `new` if none has run yet.
+
+        Args:
+            voters: their number in a new cluster.
+            is_given: the user has chosen this number.
+
+        Raises:
+            DataDirectoryRefused: the folder is in use, or is not of this cluster.
+        """
+        path = self.path
+        stored_cluster(path)  # leaves no lock file in a folder that is refused
+        with _refusals(path):
+            path.mkdir(parents=True, exist_ok=True)
+            self._lock = open_locked(path / ".lock")
+        if self._lock is None:
+            message = (
+                f"{path} is in use by another cluster: stop that one, or use another folder"
+            )
+            raise DataDirectoryRefused(message)
+        stored = stored_cluster(path)
+        if stored is None or not stored.runs:
+            for broker in stored.racks if stored else ():
+                self._erase(broker)
+            self.stored = new
+            self.save()
+            disks = {broker: self.directory_id(broker) for broker in new.first_brokers}
+            new.first_voters = dict(list(disks.items())[:voters])
+            return new
+        first = stored.first_brokers
+        count = len(stored.first_voters)
+        if first != new.first_brokers or (is_given and voters != count):
+            raise DataDirectoryRefused(
+                f"the cluster in {path} began with {named(first)}, and {count} of them as voters: "
+                "ask for the same brokers and voters, or use another folder"
+            )
+        self.stored = stored
+        self._check_folders()
+        self._directories = Directories(self._seeds.child(f"run-{stored.runs}"))
+        self._from_files.update(stored.racks)
+        for broker in stored.racks:
+            # A voter with an empty folder keeps its vote, because the start compares the logs of
+            # all voters. A sole voter would begin an empty cluster.
+            self._directory(broker, stored.first_voters.get(broker) if count > 1 else None)
+        return stored
+
+    def _check_folders(self) -> None:
+        for folder in map(self._folder, self.stored.racks):
+            if not folder.is_dir():
+                raise DataDirectoryRefused(
+                    f"{folder} is missing: restore it, or create it as an empty folder, and the "
+                    "broker copies what the other replicas have"
+                )
+        metadata = f"broker-*/{METADATA_PARTITION}"
+        has_run = any(self.path.glob(f"{metadata}/quorum-state"))
+        if has_run and not any(self.path.glob("broker-*/*/*.log")):
+            raise DataDirectoryRefused(
+                f"{self.path} lacks all files named *.log, which contain the records: restore the "
+                "files. If the folder comes from git, a .gitignore may have left them out"
+            )
+
+    def save(self) -> None:
+        """Replace `cluster.json` durably with `stored`."""
+        stored = self.stored
+        new = self.path / f".{CLUSTER_FILE}"
+        stored.last_broker = max(stored.last_broker, *stored.racks)
+        with _refusals(self.path):
+            with new.open("wb") as file:
+                file.write(msgspec.json.format(msgspec.json.encode(stored)))
+                file.flush()
+                os.fsync(file.fileno())
+            new.replace(self.path / CLUSTER_FILE)
+            fsync_directory(self.path)
+
+    def explain(self, broker: int, error: BaseException) -> None:
+        """Raise DataDirectoryRefused if its files are why a broker did not start."""
+        if isinstance(error, DamagedFile):
+            raise DataDirectoryRefused(f"{self._folder(broker)}/{error}") from error
+        if broker in self._failures:
+            with _refusals(self._folder(broker)):
+                raise self._failures[broker]
+
+    def directory_id(self, broker: int) -> UUID:
+        """Return the id of the broker's data directory."""
+        return self._directory(broker).id
+
+    def storage(self, broker: int) -> FileStorage:
+        """Return the files of a broker."""
+        return self._directory(broker).storage
+
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+        """Return a place in this process, with the broker's data directory."""
+        directory = self._directory(broker)
+        return replace(
+            super().place(broker, listeners),
+            storage=directory.watched_storage(self.time, partial(self._on_failure, broker)),
+            log_directory=directory.id,
+            is_from_files=broker in self._from_files,
+        )
+
+    async def restart(self, broker: int, fault: Restart) -> None:
+        """Start a broker that is down, with its files as they are now."""
+        if broker in self._halting:
+            await self._halting.pop(broker)
+        left = self.storage(broker).sizes() if broker in self._open else None
+        self._release(broker)
+        if self.storage(broker).sizes() == left:
+            self._from_files.discard(broker)
+        else:
+            self._from_files.add(broker)
+        await super().restart(broker, fault)
+
+    def replace_disk(self, broker: int) -> None:
+        """Delete the files of a stopped broker."""
+        self._erase(broker)
+        super().replace_disk(broker)
+        self._directory(broker)
+
+    def put_back(self, disks: Disks) -> None:
+        """Copy imported logs to the empty data directories."""
+        for broker, source in disks.storages.items():
+            target = self.storage(broker)
+            with _refusals(self._folder(broker)):
+                for name in source.list(""):
+                    target.append(name, b"".join(source.read(name, 0, source.size(name))))
+                    target.fsync(name)
+
+    async def close(self) -> None:
+        """Close the files, and unlock the folder."""
+        await asyncio.gather(*self._halting.values())
+        if self._restore_handler is not None:
+            self._restore_handler()
+            self._restore_handler = None
+        for broker in tuple(self._open):
+            self._release(broker)
+        lock = self._lock
+        self._lock = None
+        if lock is not None:
+            close_locked(lock)
+        await super().close()
+
+    def _folder(self, broker: int) -> Path:
+        return self.path / f"broker-{broker}"
+
+    def _directory(self, broker: int, id_if_empty: UUID | None = None) -> DataDirectory:
+        if broker not in self._open:
+            folder = self._folder(broker)
+            cluster_id = self.stored.cluster_id
+            new_id = id_if_empty or self._directories.id(broker)
+            with _refusals(folder):
+                self._open[broker] = DataDirectory(
+                    folder,
+                    broker,
+                    cluster_id,
+                    new_id=lambda: new_id,
+                    default_cluster_id=cluster_id,
+                )
+        return self._open[broker]
+
+    def _release(self, broker: int) -> None:
+        self._failures.pop(broker, None)
+        if broker in self._open:
+            self._open.pop(broker).close()
+
+    def _erase(self, broker: int) -> None:
+        self._release(broker)
+        if self._folder(broker).exists():
+            with _refusals(self._folder(broker)):
+                target = self._folder(broker).resolve()
+                shutil.rmtree(target)
+                if self._folder(broker).is_symlink():
+                    target.mkdir()
+
+    def _hide_consequences(self) -> None:
+        """Keep the loop from printing a traceback for each part that uses a failed disk."""
+        if self._restore_handler is not None:
+            return
+        loop = asyncio.get_running_loop()
+        former = loop.get_exception_handler()
+        report = former or type(loop).default_exception_handler
+
+        def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+            if not (self._failures and is_storage_error(context.get("exception"))):
+                report(loop, context)
+
+        loop.set_exception_handler(handle)
+        self._restore_handler = partial(loop.set_exception_handler, former)
+
+    def _on_failure(self, broker: int, error: OSError) -> None:
+        """Halt a broker whose disk has failed, as Kafka does. The others go on."""
+        self._failures[broker] = error
+        self._hide_consequences()
+        if not (self.path / CLUSTER_FILE).exists():
+            if not self.deleted.is_set():
+                logger.error("%s was deleted or moved, so the brokers halt", self.path)
+            self.deleted.set()
+        elif broker in self._nodes:
+            problem = f"it cannot use {self._folder(broker)}: {error.strerror or error}"
+            logger.error("broker %d has halted, because %s. Restart it", broker, problem)
+
+        async def halt() -> None:
+            if broker in self._nodes:
+                await self.crash(broker, "kill")
+
+        self._halting[broker] = asyncio.get_running_loop().create_task(halt())

@@ -1,0 +1,308 @@
+"""Brokers in this process, and their faults: crashes, power losses, pauses and cuts.
+
+The faults act on the sockets, links and storages of this process. `SimHosting` has the same methods
+for simulated machines.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections import ChainMap
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from functools import cached_property
+from math import inf
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+
+from minikafka.broker.net.connection import Connection
+from minikafka.broker.net.movable_timers import MovableTimers
+from minikafka.broker.net.network import Network
+from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.listeners.reserved_ports import ReservedPorts
+from minikafka.cluster.nodes.hosting import BrokerLocation, Directories, memory_bytes
+from minikafka.cluster.nodes.node import Node
+from minikafka.core.base.addresses import ClientListener, address_text
+from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.log.saved_log import SavedLog, SavedStorage
+from minikafka.core.log.storage import MemoryStorage
+from minikafka.faults import (
+    CLIENTS,
+    Crash,
+    CrashMode,
+    CreateTopic,
+    DeleteTopic,
+    Disconnect,
+    DropConnects,
+    DropIdle,
+    Endpoint,
+    Fault,
+    Heal,
+    LinkFault,
+    NetworkPartition,
+    Pause,
+    ReplaceDisk,
+    Restart,
+    Resume,
+    SetLink,
+    Stop,
+)
+
+if TYPE_CHECKING:
+    from minikafka.broker.net.balanced_port import BalancedPort
+    from minikafka.cluster.nodes.file_storage import FileStorage
+
+_ENDINGS = {"close": Connection.close, "reset": Connection.abort, "silent": Connection.silence}
+
+
+class Disks(Struct, frozen=True):
+    """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
+
+    `lead_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
+    """
+
+    storages: Mapping[int, SavedStorage]
+    directories: Directories
+    lead_ms: int
+
+
+class LocalHosting:
+    """All brokers in this process, on the running loop.
+
+    Args:
+        network: shared by all brokers.
+        clock: shared by all brokers.
+        seeds: for the ids of the disks, and the delays of links.
+    """
+
+    def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
+        self.network = network
+        self.on_fault: list[Callable[[Fault], None]] = []
+        self.clients = ChainMap(network.links.clients, {CLIENTS: None})
+        self._unpowered: dict[int, Node] = {}  # their peers still wait for them
+        self.clock = clock
+        self.time = network.time
+        self._timers = MovableTimers(network.time)
+        self._storages: dict[int, SavedStorage] = {}
+        self.fault_count = 0  # includes advances of the clock
+        self._directories = Directories(seeds)
+        self._seeds = seeds
+        self.reserved_ports = ReservedPorts()
+        self._balanced: BalancedPort | None = None
+
+    def attach(
+        self,
+        nodes: dict[int, Node],
+        start: Callable[[int], Awaitable[object]],
+        on_fault: list[Callable[[Fault], None]],
+    ) -> None:
+        """Connect the hosting with its cluster, before the first fault.
+
+        Args:
+            nodes: the running brokers by id. This is the cluster's own table.
+            start: starts a broker that is down.
+            on_fault: functions that get each fault.
+        """
+        self._nodes = nodes
+        self._start = start
+        self.on_fault = on_fault
+
+    def directory_id(self, broker: int) -> uuid.UUID:
+        """Return the id of the broker's disk."""
+        return self._directories.id(broker)
+
+    def advance(self, ms: int) -> None:
+        """Move the clock forward, and the timers that run on it."""
+        self.fault_count += 1
+        self.clock.lead_ms += ms
+        self._timers.advance(ms / 1000)
+
+    def publish(self, fault: Fault) -> None:
+        """Pass a fault that happens now to `on_fault`."""
+        if not isinstance(fault, Heal | CreateTopic | DeleteTopic):
+            self.fault_count += 1
+        for function in self.on_fault:
+            function(fault)
+
+    async def crash(self, broker: int, mode: CrashMode) -> None:
+        """End the process of a running broker, or cut its power."""
+        self.publish(Crash(broker, mode))
+        node = self._nodes.pop(broker)
+        if mode == "kill":
+            await node.kill()
+        else:
+            self._unpowered[broker] = node
+            await node.lose_power()
+            self.storage(broker).lose_unflushed()
+        node.broker.replicas.release()
+
+    async def stop(self, broker: int) -> None:
+        """Shut a running broker down cleanly."""
+        self.publish(Stop(broker))
+        node = self._nodes[broker]
+        await node.shut_down()
+        if self._nodes.get(broker) is node:
+            del self._nodes[broker]
+            node.broker.replicas.release()
+
+    async def restart(self, broker: int, fault: Restart) -> None:
+        """Start a broker that is down."""
+        await self._unplug(broker)
+        await self._start(broker)
+        self.publish(fault)
+
+    def pause(self, broker: int, seconds: float | None) -> None:
+        """Publish the pause; the node itself imitates it."""
+        self.publish(Pause(broker, seconds))
+
+    def resume(self, broker: int) -> None:
+        """Publish the end of a pause."""
+        self.publish(Resume(broker))
+
+    def replace_disk(self, broker: int) -> None:
+        """Replace the disk of a stopped broker with an empty one."""
+        self.publish(ReplaceDisk(broker))
+        if broker in self._storages:
+            self._storages.pop(broker).clear()
+        self._directories.replace(broker)
+
+    def change_links(self, fault: LinkFault) -> None:
+        """Carry out a fault of the network.
+
+        Raises:
+            ValueError: only a simulated network has the fault.
+        """
+        links = self.network.links
+        match fault:
+            case NetworkPartition(a, b, oneway):
+                links.partition(a, b, oneway=oneway)
+            case SetLink(loss=None):
+                links.chance = self._chance
+                links.set_link(fault)
+            case Disconnect():
+                self._disconnect(fault)
+            case DropIdle(after):
+                self._set_drop_idle(after)
+            case DropConnects(broker):
+                self._nodes[broker].drop_connects()
+            case Heal():
+                self._set_drop_idle(inf)
+                links.heal()
+                for node in self._nodes.values():
+                    node.answer_connects()
+            case _:
+                missing = "packet loss" if isinstance(fault, SetLink) else fault.name
+                raise ValueError(f"links over sockets have no {missing}: use a simulation")
+        self.publish(fault)
+
+    @cached_property
+    def _chance(self) -> Callable[[], float]:
+        return self._seeds.generator("links").random
+
+    def _set_drop_idle(self, after: float) -> None:
+        """Change the rule; the connections that the former one has dropped do not return."""
+        for connection in self._connections():
+            connection.check_dropped()
+        self.network.links.drop_idle_s = after
+
+    def _disconnect(self, fault: Disconnect) -> None:
+        for connection in self._connections(fault.broker):
+            if fault.client in (connection.client_id, CLIENTS):
+                _ENDINGS[fault.how](connection, fault.reason)
+
+    def _connections(self, only: int | None = None) -> Iterator[Connection]:
+        """Yield the connections of clients to one broker, or to all."""
+        for broker, node in self._nodes.items():
+            for server in node.client_servers if only in (None, broker) else ():
+                yield from server.connections
+
+    def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
+        """Return sender and receiver of each link that is cut."""
+        return self.network.links.cuts()
+
+    def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
+        """Return True if neither end is paused, and neither direction is cut."""
+        return self.network.links.are_connected(a, b)
+
+    async def end_faults(self) -> None:
+        """Reset the connections to the brokers that lost power."""
+        for broker in sorted(self._unpowered):
+            await self._unplug(broker)
+
+    async def _unplug(self, broker: int) -> None:
+        node = self._unpowered.pop(broker, None)
+        if node is not None:
+            await node.unplug()
+
+    def disks(self, logs: Mapping[int, Mapping[str, SavedLog]]) -> Disks:
+        """Return a copy of all disks as they are now.
+
+        Args:
+            logs: the state of the open logs, by broker and name.
+        """
+        storages = {
+            broker: SavedStorage(storage, logs.get(broker, {}))
+            for broker, storage in self._storages.items()
+        }
+        return Disks(storages, self._directories.copy(), self.clock.lead_ms)
+
+    def storage(self, broker: int) -> MemoryStorage | FileStorage:
+        """Return the storage of a broker; an empty one if the broker is new."""
+        return self.memory(broker)
+
+    def memory(self, broker: int) -> SavedStorage:
+        """Return the storage of a broker that has no files."""
+        if broker not in self._storages:
+            self._storages[broker] = SavedStorage(MemoryStorage(), {})
+        return self._storages[broker]
+
+    def put_back(self, disks: Disks) -> None:
+        """Replace the disks of all brokers by copies of `disks`, while every broker is down.
+
+        The clock goes back, too: the time that was skipped since then would expire records,
+        offsets and transactions.
+        """
+        for former in self._storages.values():
+            former.clear()
+        self._storages = {
+            broker: SavedStorage(storage, storage.logs)
+            for broker, storage in disks.storages.items()
+        }
+        self._directories = disks.directories.copy()
+        self.clock.lead_ms = disks.lead_ms
+
+    def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
+        """Return the listeners with a reserved port for port 0; see `ReservedPorts`."""
+        return self.reserved_ports.reserve(listeners)
+
+    def balance(
+        self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
+    ) -> str:
+        """Open a port beside those of the brokers; see `Hosting.balance`."""
+        from minikafka.broker.net.balanced_port import BalancedPort
+
+        self._balanced = BalancedPort(
+            listener.host, lambda: node.client_servers[index] if (node := choose()) else None
+        )
+        return address_text(listener.advertised.host, self._balanced.port)
+
+    async def close(self) -> None:
+        """Close the port of `balance`, and release the reserved ports."""
+        self.reserved_ports.release()
+        balanced = self._balanced
+        self._balanced = None
+        if balanced is not None:
+            await balanced.close()
+
+    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+        """Return a place in this process, with the storage of the broker's last run."""
+        return BrokerLocation(
+            listeners=listeners.of(broker),
+            network=self.network,
+            storage=self.storage(broker),
+            clock=self.clock,
+            timers=self._timers,
+            directory_id=self.directory_id(broker),
+            capacity_bytes=memory_bytes() // 2,
+        )

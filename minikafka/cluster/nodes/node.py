@@ -1,0 +1,549 @@
+"""Node: a broker with its dispatcher, its listeners and its place in the network."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import Callable, Coroutine, Mapping
+from functools import partial
+from itertools import count
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from msgspec.structs import replace
+
+from minikafka.broker.apis.dispatch import Dispatcher
+from minikafka.broker.broker import Broker
+from minikafka.broker.fetch.fetch_sessions import ParkedFetch
+from minikafka.broker.net.channel import ChannelClosed
+from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.broker.net.connection_log import ConnectionLog
+from minikafka.broker.net.idle_watch import IdleWatch
+from minikafka.broker.net.socket_server import Server
+from minikafka.broker.requests.request_journal import ClientTraffic
+from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.core.base.addresses import (
+    AdvertisedListener,
+    ClientListener,
+    address_text,
+    listener_configs,
+    reachable_host,
+)
+from minikafka.core.base.config import BrokerConfig
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import ZERO_ID, BrokerId
+from minikafka.core.base.seeds import Seeds
+from minikafka.core.quorum.voters import VoterSet
+
+if TYPE_CHECKING:
+    from minikafka.cluster.listeners.connection_gate import ConnectionGate
+    from minikafka.cluster.listeners.secure_listener import SecureListener
+    from minikafka.core.metadata.image import MetadataImage
+
+T = TypeVar("T")
+
+LOG_MEMORY_MAX_BYTES = 128 << 20
+"""The default of log.memory.max.bytes for a broker with a data directory."""
+_LOOK_AGAIN_MS = 60_000
+
+
+def _limits_connections(image: MetadataImage) -> bool:
+    """Return True if a config or a quota limits the connections of clients."""
+    static = image.static_config
+    names = (*static.explicit, *image.broker_overrides(static.node_id))
+    return any("max.connection" in name for name in names) or any(
+        entity.ip is not None for entity in image.client_quotas
+    )
+
+
+class _Listener:
+    """Passes the frames of one listener to the node's dispatcher.
+
+    Args:
+        name: None for the listener for brokers.
+    """
+
+    def __init__(self, find: Callable[[], Dispatcher | None], name: str | None) -> None:
+        self._find = find
+        self._name = name or ""
+        self._from_broker = name is None
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        """Pass a frame to the dispatcher, or close the connection if the broker is starting."""
+        dispatcher = self._find()
+        if dispatcher is None:
+            slot.close("the broker was still starting")
+        else:
+            dispatcher.on_frame(
+                frame, connection, slot, listener=self._name, from_broker=self._from_broker
+            )
+
+
+class Node:
+    """A broker with listeners for clients and, with transport "tcp", another one for brokers.
+
+    Clients cannot send the requests that brokers send each other: those have a listener of their
+    own, as Kafka's controllers do.
+
+    Args:
+        voters: the first voters of the metadata quorum.
+        place: where the broker runs.
+        traffic: shared by all brokers of the cluster.
+        connections: the same.
+
+    Attributes:
+        listeners: for clients; with the real ports after `start`.
+        client_servers: the server of each of these listeners, with its connections.
+        time: the clock and the timers of its network.
+        refuses_clients: if set before `start`, clients cannot connect until `admit_clients`.
+    """
+
+    def __init__(
+        self,
+        node_id: BrokerId,
+        config: BrokerConfig,
+        *,
+        cluster_id: str,
+        voters: VoterSet,
+        seeds: Seeds,
+        place: BrokerLocation,
+        traffic: ClientTraffic | None = None,
+        connections: ConnectionLog | None = None,
+    ) -> None:
+        self.node_id = node_id
+        self.config = config
+        self.listeners = place.listeners
+        self.time = place.network.time
+        self.refuses_clients = False
+        self._place = place
+        self._cluster_id = cluster_id
+        self._voters = voters
+        self._seeds = seeds
+        self._traffic = traffic
+        self._connections = connections
+        self._connection_numbers = count(1)
+        self._secure_listeners: list[SecureListener] = []
+        self.client_servers = [self._make_server(each) for each in place.listeners]
+        self._broker_server: Server | None = None
+        if place.network.transport == "tcp":
+            self._broker_server = self._make_server(None)
+        self._broker: Broker | None = None
+        self._dispatcher: Dispatcher | None = None
+        # Differs from `_dispatcher` if clients have quotas.
+        self._client_dispatcher: Dispatcher | None = None
+        # None without limits for connections.
+        self._gate: ConnectionGate | None = None
+        self._callers: dict[asyncio.Future[None], None] = {}
+        self._resumed: asyncio.Event | None = None
+
+    def _make_server(self, listener: ClientListener | None) -> Server:
+        """Return the server of a listener for clients, or of the one for brokers."""
+        handler: FrameHandler = (
+            _Listener(lambda: self._dispatcher, None)
+            if listener is None
+            else _Listener(lambda: self._client_dispatcher, listener.name)
+        )
+        protection = None
+        if listener is not None and listener.protocol != "PLAINTEXT":
+            # Imported here because most clusters are plaintext.
+            from minikafka.cluster.listeners.secure_listener import SecureListener
+
+            chance = self._seeds.generator(f"sasl-{listener.name}")
+            protection = SecureListener(listener, lambda: self.broker, handler, chance)
+            handler = protection.handler
+            self._secure_listeners.append(protection)
+        server = Server(
+            handler,
+            self.config.socket_request_max_bytes,
+            self._place.network.turns,
+            None if listener is None else self._lost,
+            self._connection_numbers,
+            protection,
+            None if listener is None else partial(self._made, listener.name),
+        )
+        if listener is not None and self._traffic is not None:
+            server.on_refused = partial(self._traffic.refused, self.node_id)
+        if listener is not None and self._connections is not None:
+            server.on_accepted = partial(self._connections.opened, self.node_id, listener.name)
+            server.on_gone = self._connections.closed
+        return server
+
+    def _made(self, listener: str, connection: Connection) -> None:
+        """Watch whether the connection is idle, and apply the limits for connections."""
+        network = self._place.network
+        idle_max_ms = self.config.connections_max_idle_ms
+        # DIVERGENCE(idle-connections): connections of other brokers are not watched.
+        connection.idle = IdleWatch(
+            network.time, idle_max_ms, network.links, connection.expire, connection.silence
+        )
+        if self._gate is None and _limits_connections(self.broker.image):
+            from minikafka.cluster.listeners.connection_gate import ConnectionGate
+
+            self._gate = ConnectionGate(
+                self.broker,
+                [
+                    (each.name, other)
+                    for each, server in zip(self.listeners, self.client_servers, strict=True)
+                    for other in server.connections
+                    if other is not connection
+                ],
+            )
+        if self._gate is not None:
+            self._gate.arrived(listener, connection)
+
+    def _lost(self, connection_number: int) -> None:
+        """Release the share records and the connection slot of a disconnected client."""
+        if self._broker is not None:
+            self._broker.on_disconnect(connection_number)
+        if self._gate is not None:
+            self._gate.lost(connection_number)
+
+    @property
+    def port(self) -> int:
+        """The port of the first listener for clients; valid after `start`."""
+        return self.listeners[0].port
+
+    @property
+    def address(self) -> str:
+        """`host:port` that clients of the first listener get; valid after `start`."""
+        return next(iter(self.addresses.values()))
+
+    @property
+    def addresses(self) -> dict[str, str]:
+        """`host:port` that clients get, by name of the listener; valid after `start`."""
+        return {each.name: address_text(each.host, each.port) for each in self._advertised}
+
+    @property
+    def _advertised(self) -> tuple[AdvertisedListener, ...]:
+        return tuple(each.advertised for each in self.listeners if each.is_advertised)
+
+    @property
+    def broker(self) -> Broker:
+        """The broker; valid after `start`."""
+        assert self._broker is not None, "the node was not started"
+        return self._broker
+
+    @property
+    def dispatcher(self) -> Dispatcher:
+        """The dispatcher, for requests as objects; valid after `start`."""
+        assert self._dispatcher is not None, "the node was not started"
+        return self._dispatcher
+
+    async def within(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        """Run a coroutine in this broker's context and return its result.
+
+        Cancellation: cancels the coroutine.
+        """
+        loop = asyncio.get_running_loop()
+        task = loop.create_task(coroutine, context=self._place.context())
+        try:
+            return await task
+        finally:
+            task.cancel()
+
+    async def call(self, api_key: int, version: int, request: object, client_id: str) -> Any:
+        """Send a request to this broker's dispatcher; see `Dispatcher.call`.
+
+        Cancellation: the request may still take effect.
+
+        Raises:
+            ChannelClosed: the broker stopped before it answered.
+        """
+        await self._until_resumed()
+        answer: Deferred[Any] = self._place.context().run(
+            self.dispatcher.call, api_key, version, request, client_id=client_id
+        )
+        if not answer.done:
+            waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+            answer.on_done(lambda _: None if waiter.done() else waiter.set_result(None))
+            self._callers[waiter] = None
+            try:
+                await waiter
+            finally:
+                del self._callers[waiter]
+        await self._until_resumed()
+        return answer.result()
+
+    async def _until_resumed(self) -> None:
+        while self._resumed is not None:
+            await self._resumed.wait()
+
+    def _note_end(self, reason: str) -> None:
+        if self._connections is not None:
+            self._connections.end_all(self.node_id, reason)
+
+    def hang_up(self) -> None:
+        """End all open calls to this broker with ChannelClosed."""
+        for waiter in tuple(self._callers):
+            if not waiter.done():
+                waiter.set_exception(ChannelClosed(f"broker {self.node_id} has stopped"))
+
+    async def start(self) -> None:
+        """Bind the listeners and start the broker, which then registers.
+
+        Raises:
+            OSError: a port cannot be bound; call `stop` to release the others.
+            ConfigError: the certificates of a listener cannot be used.
+        """
+        place = self._place
+        # As in Kafka, clients may connect once the broker is unfenced: it has no metadata before.
+        for listener, server in zip(self.listeners, self.client_servers, strict=True):
+            try:
+                await server.start(listener.host, listener.port, accept_now=False)
+            except (socket.gaierror, UnicodeError) as error:
+                message = f"cannot listen on {listener.host!r}: this host name has no address"
+                raise OSError(message) from error
+        self.listeners = tuple(
+            replace(listener, port=server.port)
+            for listener, server in zip(self.listeners, self.client_servers, strict=True)
+        )
+        if self._broker_server is not None:
+            host = self.listeners[0].host if place.broker_host is None else place.broker_host
+            await self._broker_server.start(host, place.broker_port)
+        await self._start_broker()
+
+    async def _start_broker(self) -> None:
+        place = self._place
+        former = self._broker
+        configured = self.config.explicit.get("listeners", "")
+        self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
+        reached_at = self.port if self._broker_server is None else self._broker_server.port
+        address = place.advertised_to_brokers
+        self._broker = Broker(
+            self.node_id,
+            self.config,
+            cluster_id=self._cluster_id,
+            directory_id=place.directory_id,
+            voters=self._voters,
+            network=place.network,
+            seeds=self._seeds,
+            clock=place.clock,
+            timers=place.timers,
+            storage=place.storage,
+            advertised=self._advertised,
+            observer=place.observer,
+            advertised_to_brokers=None
+            if address is None
+            else (address[0], address[1] or reached_at),
+            log_directory=place.log_directory,
+            log_memory_max_bytes=self._log_memory_max_bytes(),
+            capacity_bytes=place.capacity_bytes,
+            is_from_files=place.is_from_files,
+        )
+        if former is not None:
+            self._broker.clients = former.clients
+            self._broker.groups.connected = former.groups.connected
+        self._dispatcher = Dispatcher(self._broker, self._traffic, place.network.links)
+        self._client_dispatcher = self._dispatcher
+        self._broker.on_quotas = self._apply_quotas
+        reached_host = reachable_host(self.listeners[0].host)
+        for secure in self._secure_listeners:
+            secure.check()
+        place.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
+        await self._broker.start()
+        self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
+
+    def _log_memory_max_bytes(self) -> int | None:
+        place = self._place
+        given = self.config.log_memory_max_bytes
+        if place.log_memory_max_bytes is not None or place.log_directory == ZERO_ID:
+            return place.log_memory_max_bytes
+        return LOG_MEMORY_MAX_BYTES if given is None else given
+
+    def set_authorizer(self, configs: Mapping[str, str]) -> None:
+        """Let the running broker use the authorizer of these configs."""
+        broker = self.broker
+        broker.config = broker.config.with_overrides(configs)
+        del broker.authorizer
+        for dispatcher in (self.dispatcher, self._client_dispatcher):
+            if dispatcher is not None:
+                dispatcher.authorizer = broker.authorizer
+
+    def _apply_quotas(self) -> None:
+        from minikafka.broker.apis.quota_dispatch import (
+            QuotaDispatcher,  # few clusters have quotas
+        )
+
+        network = self._place.network
+        self._client_dispatcher = QuotaDispatcher(
+            self.broker, self._traffic, network.links, network.time.time
+        )
+
+    async def _let_clients_in(self) -> None:
+        broker = self.broker
+        while not await broker.metadata.wait(
+            lambda _: broker.lifecycle.is_unfenced,
+            self._place.clock.monotonic_ms() + _LOOK_AGAIN_MS,
+        ):
+            continue
+        await self._open()
+
+    async def admit_clients(self) -> None:
+        """End `refuses_clients`. Call it after `ready`."""
+        self.refuses_clients = False
+        await self._open()
+
+    async def _open(self) -> None:
+        if self.refuses_clients:
+            return
+        for server in self.client_servers:
+            await server.open()
+
+    def _let_in(self, done: Deferred[None]) -> None:
+        """Report it to the loop if a listener for clients could not be opened."""
+        try:
+            done.result()
+        except asyncio.CancelledError:
+            return
+        except OSError as error:
+            message = f"broker {self.node_id} cannot accept clients"
+            asyncio.get_running_loop().call_exception_handler(
+                {"message": message, "exception": error}
+            )
+
+    async def ready(self, deadline: float) -> None:
+        """Wait until this broker is registered and unfenced and accepts clients.
+
+        Args:
+            deadline: in seconds of the network's time.
+
+        Raises:
+            TimeoutError: the broker was not unfenced in time.
+        """
+        broker = self.broker
+        left_ms = int((deadline - self._place.network.time.time()) * 1000)
+        unfenced = await broker.metadata.wait(
+            lambda _: broker.lifecycle.is_unfenced, self._place.clock.monotonic_ms() + left_ms
+        )
+        if not unfenced:
+            raise TimeoutError(f"broker {self.node_id} did not register in time")
+        await self._open()
+
+    # --- faults of the broker's process, imitated within this one ---
+
+    @property
+    def certificate_has_ended(self) -> bool:
+        """True while clients refuse new connections because the certificate has expired."""
+        return any(each.certificate_has_ended for each in self._secure_listeners)
+
+    @certificate_has_ended.setter
+    def certificate_has_ended(self, value: bool) -> None:
+        for each in self._secure_listeners:
+            each.certificate_has_ended = value
+
+    def use_keys(self, keys: Mapping[str, bytes]) -> None:
+        """Give listeners, by name, another key with its certificate."""
+        for each in self._secure_listeners:
+            if each.name in keys:
+                each.use_key(keys[each.name])
+
+    @property
+    def paused(self) -> bool:
+        """True between `pause` and `resume`."""
+        return self._resumed is not None
+
+    def pause(self) -> None:
+        """Stop receiving, answering and sending until `resume`.
+
+        Timers still fire, but others see their effects only after `resume`. In a process that is
+        really frozen they would all fire then. Further calls have no effect.
+        """
+        if self._resumed is None:
+            self._resumed = asyncio.Event()
+            self._place.network.links.freeze(self.node_id)
+            for server in self._servers():
+                server.hold()
+
+    def resume(self) -> None:
+        """Continue with the requests that arrived during the pause."""
+        if self._resumed is not None:
+            self._resumed.set()
+            self._resumed = None
+            for server in self._servers():
+                server.release()
+            self._place.network.links.thaw(self.node_id)
+
+    def drop_connects(self) -> None:
+        """Let connects of clients get no answer until `answer_connects`."""
+        for server in self.client_servers:
+            server.drop_connects()
+
+    def answer_connects(self) -> None:
+        """End `drop_connects`."""
+        for server in self.client_servers:
+            server.answer_connects()
+
+    async def shut_down(self) -> None:
+        """End the pause, if any, and do the controlled shutdown in this broker's context."""
+        self.resume()
+        await self.within(self.stop())
+
+    async def kill(self) -> None:
+        """End as a killed process: reset all connections, lose the memory, write nothing more."""
+        self._note_end("the broker was killed")
+        await self.unplug()
+        await self.broker.stop(clean=False)
+
+    async def kill_broker(self, keep_clients: bool) -> None:
+        """End the broker as `kill` does, but keep the listeners for `start_again`.
+
+        Hold `client_servers` first. With `keep_clients`, their connections stay open and wait for
+        `Server.release`, unless a request cannot be answered any more.
+        """
+        if not keep_clients:
+            self._note_end("the broker was killed")
+        self.broker.purgatory.expire_all(ParkedFetch)
+        self._place.network.unregister(self.node_id)
+        self.hang_up()
+        self._dispatcher = self._gate = None
+        for server in self._servers():
+            for connection in server.connections:
+                if server is self._broker_server or not (
+                    keep_clients and connection.is_at_rest
+                ):
+                    connection.abort("the broker was killed")
+        await self.broker.stop(clean=False)
+
+    async def start_again(
+        self, config: BrokerConfig, seeds: Seeds, place: BrokerLocation
+    ) -> None:
+        """Start a new broker after `kill_broker`."""
+        self.config = config
+        self._seeds = seeds
+        self._place = place
+        await self._start_broker()
+
+    async def lose_power(self) -> None:
+        """End as a machine without power: peers notice by timeouts, or after `unplug`."""
+        self._note_end("the broker lost power")
+        self.pause()
+        self.drop_connects()
+        await self.broker.stop(clean=False)
+
+    async def unplug(self) -> None:
+        """Reset the connections that peers still have open, as a rebooting machine does."""
+        self._place.network.unregister(self.node_id)
+        self.hang_up()
+        for server in self._servers():
+            await server.stop(reset=True)
+        self.resume()
+
+    def _servers(self) -> list[Server]:
+        for_brokers = [] if self._broker_server is None else [self._broker_server]
+        return [*self.client_servers, *for_brokers]
+
+    async def stop(self, *, leave: bool = True) -> None:
+        """Shut down cleanly and release all tasks, sockets and ports.
+
+        Args:
+            leave: let the controller move the leaderships first. This is useless if the whole
+                cluster stops.
+        """
+        if self._broker is not None and leave:
+            await self._broker.leave()
+        self._note_end("the broker shut down")
+        self._place.network.unregister(self.node_id)
+        self.hang_up()
+        for server in self._servers():
+            await server.stop()
+        if self._broker is not None:
+            await self._broker.stop()

@@ -1,0 +1,219 @@
+"""One thread with one event loop, for synchronous callers.
+
+Rules of this file: `close_` runs on the same loop as `open_` and releases what that acquired.
+`close` always ends, and so does each call that is under way. A call from the loop's own thread is
+refused: it would wait for itself. So is a call from a forked process, which lacks the thread.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import traceback
+from collections.abc import Callable, Coroutine
+from typing import Any, Generic, ParamSpec, TypeVar
+
+from minikafka.cluster.runtime.event_loop import OwnLoop
+from minikafka.cluster.runtime.seed_and_clock import thread_time_s
+from minikafka.cluster.runtime.system_threads import Latch, SystemThread
+from minikafka.system import frame_of_thread
+
+T = TypeVar("T")
+P = ParamSpec("P")
+
+CLOSE_S = 30.0
+"""How long `close` waits for the thread."""
+
+_HANDOVER_S = 0.0005
+"""The approximate processor time for passing a call to the loop's thread and back."""
+
+_CLOSED = "the cluster is closed: create a new one"
+
+
+class _Call(Generic[T]):
+    """A coroutine that runs on the loop while another thread waits for it."""
+
+    __slots__ = ("_coroutine", "_task", "done")
+
+    def __init__(self, coroutine: Coroutine[None, None, T]) -> None:
+        self._coroutine = coroutine
+        self._task: asyncio.Task[T] | None = None
+        self.done = Latch()
+
+    def begin(self) -> None:
+        self._task = asyncio.get_running_loop().create_task(self._coroutine)
+        self._task.add_done_callback(lambda _: self.done.set())
+
+    def result(self) -> T:
+        if self._task is None:
+            self._coroutine.close()
+        if self._task is None or not self._task.done() or self._task.cancelled():
+            raise RuntimeError(_CLOSED)
+        return self._task.result()
+
+
+class LoopThread:
+    """One thread that runs one event loop, from `start` to `close`.
+
+    `open_` runs first on the loop, and `close_` last.
+
+    Attributes:
+        called_s: the processor time that `call` has cost so far.
+    """
+
+    def __init__(
+        self,
+        open_: Callable[[], Coroutine[None, None, None]],
+        close_: Callable[[], Coroutine[None, None, None]],
+    ) -> None:
+        self.called_s = 0.0
+        self._open = open_
+        self._close = close_
+        self._thread: SystemThread | None = None
+        self._process_id = os.getpid()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._opened = Latch()
+        self._failure: BaseException | None = None
+        self._closing = asyncio.Event()
+        self._closed = False
+        self._is_stuck = False
+        self._calls: dict[_Call[Any], None] = {}
+        self._first: list[Callable[[], Coroutine[None, None, None]]] = []
+
+    def start(self) -> None:
+        """Start the thread and wait for `open_`; an exception of `open_` is raised here."""
+        if self._thread is not None:
+            raise RuntimeError("a cluster can be started only once: create a new one")
+        self._process_id = os.getpid()
+        self._thread = SystemThread(self._run, "minikafka")
+        try:
+            self._opened.wait()
+            if self._failure is not None:
+                raise self._failure
+        except BaseException:
+            self.close()
+            raise
+
+    def close(self) -> None:
+        """Run `close_` and end the thread. Further calls, and those after a fork, have no effect.
+
+        Raises:
+            TimeoutError: the thread has not ended within `CLOSE_S`.
+        """
+        if self._thread is None or self._process_id != os.getpid() or self._is_stuck:
+            return
+        self._refuse_own_thread()
+        self._closed = True
+        loop = self._loop
+        if loop is not None:
+            with contextlib.suppress(RuntimeError):  # the loop has ended
+                loop.call_soon_threadsafe(self._closing.set)
+        if not self._thread.join(CLOSE_S):
+            self._is_stuck = True
+            self._abandon()
+            place = _place_of(self._thread)
+            raise TimeoutError(f"the cluster did not close within {CLOSE_S:g} s{place}")
+
+    def run(self, coroutine: Coroutine[None, None, T]) -> T:
+        """Run a coroutine on the loop and return its result."""
+        call = _Call(coroutine)
+        self._calls[call] = None
+        try:
+            try:
+                self._running_loop().call_soon_threadsafe(call.begin)
+            except RuntimeError:
+                coroutine.close()
+                self._running_loop()  # raises a clearer error than a closed loop
+                raise
+            call.done.wait()
+        finally:
+            del self._calls[call]
+        return call.result()
+
+    async def run_from_loop(self, coroutine: Coroutine[None, None, T]) -> T:
+        """Run a coroutine on this loop while the caller's own loop continues.
+
+        Cancellation: cancels the coroutine.
+        """
+        try:
+            loop = self._running_loop()
+        except RuntimeError:
+            coroutine.close()
+            raise
+        return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
+
+    def before_close(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
+        """Run `work` on the loop before `close_`."""
+        self._first.append(work)
+
+    @property
+    def running(self) -> bool:
+        """True between `start` and `close`."""
+        return self._loop is not None
+
+    def call(self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
+        """Call a function on the loop and return its result."""
+
+        async def called() -> T:
+            began_s = thread_time_s()
+            try:
+                return function(*args, **kwargs)
+            finally:
+                self.called_s += thread_time_s() - began_s + _HANDOVER_S
+
+        return self.run(called())
+
+    def _running_loop(self) -> asyncio.AbstractEventLoop:
+        loop = self._loop
+        if loop is None or loop.is_closed():
+            if self._opened.is_set:
+                raise RuntimeError(_CLOSED)
+            raise RuntimeError("the cluster is not running: call start() or use `with`")
+        if self._process_id != os.getpid():
+            raise RuntimeError(
+                "the cluster runs in the parent of this forked process: call it there, or "
+                "connect a client to its bootstrap_servers"
+            )
+        self._refuse_own_thread()
+        return loop
+
+    def _refuse_own_thread(self) -> None:
+        if self._loop is not None and asyncio._get_running_loop() is self._loop:  # noqa: SLF001 - of asyncio
+            raise RuntimeError("Cluster would block its own event loop: use AsyncCluster there")
+
+    def _run(self) -> None:
+        try:
+            with asyncio.Runner(loop_factory=OwnLoop) as runner:
+                # `runner.run` would list a hidden thread in `threading`.
+                runner.get_loop().run_until_complete(self._live())
+        except BaseException as error:
+            if self._opened.is_set:
+                raise
+            self._failure = error
+        finally:
+            self._abandon()
+
+    def _abandon(self) -> None:
+        """End the waits of all callers."""
+        self._loop = None
+        self._opened.set()
+        for call in tuple(self._calls):
+            call.done.set()
+
+    async def _live(self) -> None:
+        await self._open()
+        self._loop = asyncio.get_running_loop()
+        self._opened.set()
+        if not self._closed:  # Ctrl-C may have ended `start`
+            await self._closing.wait()
+        while self._first:
+            await self._first.pop()()
+        await self._close()
+
+
+def _place_of(thread: SystemThread) -> str:
+    """Return the last lines that a thread has entered, for an error message."""
+    frame = frame_of_thread(thread.ident)
+    lines = "" if frame is None else "".join(traceback.format_stack(frame, 5)).rstrip()
+    return lines and f"; its thread is in\n{lines}"

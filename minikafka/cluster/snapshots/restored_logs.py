@@ -1,0 +1,160 @@
+"""Continues the logs of a restored cluster for the clients that are still running.
+
+A client remembers its offsets, its generation and its producer epoch, and no client handles all
+of them going back. So a log that such a client uses does not end where it did in the snapshot.
+Empty batches, as compaction leaves them, take the offsets of the undone records. Only the records
+of the client's own group and transactional id stay.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+
+from msgspec.structs import replace
+
+from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
+from minikafka.cluster.nodes.local_hosting import Disks
+from minikafka.cluster.views.observe import ClusterView
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.records.group_records import decode_record
+from minikafka.core.log.damage.holes import placeholders
+from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.saved_log import SavedStorage
+from minikafka.core.log.storage import Storage
+from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage, PartitionImage
+from minikafka.core.records.batch import Batch
+from minikafka.core.records.record_parser import decode_records
+from minikafka.core.transactions.transaction_records import decode_transaction
+
+
+class ContinuedLogs:
+    """The logs that one restore continues, for these groups and connected clients.
+
+    Attributes:
+        image: that of the snapshot; `find` adds the internal topics that the clients need.
+    """
+
+    def __init__(
+        self,
+        image: MetadataImage,
+        groups: Collection[str],
+        clients: Collection[ConnectedClients],
+    ) -> None:
+        self.image = image
+        self._fetched = {place for each in clients for _, place, _ in each.fetches(image)}
+        # A call within this process has the connection number 0, which never closes.
+        ids = {name for each in clients for n, name in each.transactional_ids.items() if n}
+        owners = {OFFSETS_TOPIC: groups, TRANSACTIONS_TOPIC: ids}
+        self._owners = {topic: names for topic, names in owners.items() if names}
+        self._later: list[PartitionLog] = []
+
+    def find(
+        self,
+        view: ClusterView,
+        down: Collection[Storage],
+        disks: Disks,
+        brokers: Collection[int],
+        only: Collection[TopicPartition] | None = None,
+    ) -> None:
+        """Find the newest replica of each log, in the running brokers and in those that are down.
+
+        Args:
+            disks, brokers: those of the snapshot.
+            only: the partitions that are restored; None for all.
+        """
+        for name in self._owners if view.nodes else ():
+            self.image = _with_topic(self.image, view.image(), name, brokers)
+        topics = self.image.topics
+        if only is None:
+            only = [
+                TopicPartition(name, number)
+                for name, topic in topics.items()
+                for number in range(len(topic.partitions))
+            ]
+        for place in sorted(place for place in only if place.topic in topics):
+            may_have_ended = TRANSACTIONS_TOPIC in self._owners and _is_open(disks, place)
+            if place in self._fetched or place.topic in self._owners or may_have_ended:
+                logs = [*view.logs(*place).values()]
+                logs += [_stored_log(storage, self.image, place) for storage in down]
+                logs = [log for log in logs if log.topic_id == topics[place.topic].topic_id]
+                logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
+                self._later += logs[-1:]
+
+    def write(self, storage_of: Callable[[int], Storage], image: MetadataImage) -> None:
+        """Continue the logs on the disks that were put back, for the ISRs of this image."""
+        for later in self._later:
+            topic, number = place = later.partition
+            storages = map(storage_of, image.topics[topic].partitions[number].isr)
+            replicas = [(storage, _stored_log(storage, image, place)) for storage in storages]
+            end = max((log.log_end_offset for _, log in replicas), default=0)
+            for storage, log in replicas:
+                if log.log_end_offset == end < later.log_end_offset:  # the others catch up
+                    _continue(log, later, self._owners.get(topic, ()))
+                assert isinstance(storage, SavedStorage)
+                storage.logs[log.name] = log.save()
+
+
+def _with_topic(
+    image: MetadataImage, later: MetadataImage, name: str, brokers: Collection[int]
+) -> MetadataImage:
+    """Return the image with a topic that was created later, if `brokers` has its replicas."""
+    topic = later.topics.get(name)
+    key = (TOPIC_RESOURCE, name)
+    if topic is None or name in image.topics:
+        return image
+    placed = [each.replicas for each in topic.partitions]
+    if any(broker not in brokers for replicas in placed for broker in replicas):
+        return image
+    partitions = tuple(PartitionImage(each[0], 0, 0, each, each) for each in placed)
+    return replace(
+        image,
+        topics={**image.topics, name: replace(topic, partitions=partitions)},
+        topic_names={**image.topic_names, topic.topic_id: name},
+        configs={**image.configs, key: later.configs.get(key, {})},
+    )
+
+
+def _is_open(disks: Disks, place: TopicPartition) -> bool:
+    """Return True if the partition has an open transaction on these disks."""
+    saved = (storage.logs.get(str(place)) for storage in disks.storages.values())
+    entries = (each for log in saved if log for each in log.opened.producers.entries.values())
+    return any(each.transaction_start is not None for each in entries)
+
+
+def _stored_log(storage: Storage, image: MetadataImage, place: TopicPartition) -> PartitionLog:
+    """Open a log of a broker that is down; it is empty if the broker has no such replica."""
+    topic_id = image.topics[place.topic].topic_id
+    name = str(place)
+    claim_directory(storage, name, topic_id)
+    return PartitionLog(place, topic_id, image.topic_config(place.topic), storage, name=name)
+
+
+def _continue(log: PartitionLog, later: PartitionLog, names: Collection[str]) -> None:
+    def skip_to(end: int) -> None:
+        epoch = max(0, log.epochs.latest_epoch)
+        log.append_as_follower([*placeholders(log.log_end_offset, end, later.epochs, epoch)])
+
+    for batch in later.batches():
+        if batch.base_offset >= log.log_end_offset and _stays(batch, log, names):
+            skip_to(batch.base_offset)
+            log.append_as_follower([batch])
+    skip_to(later.log_end_offset)
+    log.flush()
+    log.advance_high_watermark(log.log_end_offset)
+
+
+def _stays(batch: Batch, log: PartitionLog, names: Collection[str]) -> bool:
+    if batch.is_control:
+        # Its coordinator would not end the transaction a second time.
+        producer = log.producers.entries.get(batch.producer_id)
+        return producer is not None and producer.transaction_start is not None
+    if not names or not batch.record_count:
+        return False
+    is_group = log.partition.topic == OFFSETS_TOPIC
+    decode = decode_record if is_group else decode_transaction
+    field = "group_id" if is_group else "transactional_id"
+    records = (decode(each.key, each.value) for each in decode_records(batch))
+    return all(getattr(each, field, None) in names for each in records)

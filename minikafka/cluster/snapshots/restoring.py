@@ -1,0 +1,423 @@
+"""Takes snapshots of a whole cluster in memory, and restores them.
+
+A snapshot copies all disks and the applied metadata in one turn of the event loop. If only
+records, groups and new topics have to be undone, `restore` replaces the changed logs in the running
+brokers; see `rewinding`. Otherwise it ends all brokers as killed processes, puts the disks back, and
+starts the brokers again behind the same listeners.
+
+Rules of this file
+    acknowledged-stays: A snapshot has every record that was acknowledged before it.
+    numbers-rise: After a restore, no leader epoch, broker epoch or producer id repeats or goes
+        back; see `restored_metadata`.
+    running-clients-continue: With `keep_clients`, a running consumer keeps its group and its
+        offsets, and a producer keeps its transactional id; see `restored_logs`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import warnings
+from collections.abc import Collection
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from minikafka.broker.broker import incarnation_id
+from minikafka.broker.purgatory import wait_for
+from minikafka.broker.quorum.quorum_driver import open_quorum_machine
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.faults.request_faults import RequestFaults
+from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
+from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.snapshots.saved_cluster import (
+    ClusterSnapshot,
+    LogMarks,
+    Member,
+    SavedCluster,
+    changed_partitions,
+    from_snapshot,
+    log_marks,
+    to_snapshot,
+)
+from minikafka.cluster.timing.cluster_clock import TURNS, pause
+from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.log.saved_log import SavedLog
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.faults import Heal
+
+if TYPE_CHECKING:
+    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+    from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
+
+RESTORE_TIMEOUT_S = 30.0
+"""Time for the brokers to register before `restore` fails."""
+
+
+class Snapshots:
+    """The part of `AsyncCluster` that saves and restores its state."""
+
+    def __init__(self, brokers: Brokers, waits: Waits, faults: RequestFaults) -> None:
+        self._brokers = brokers
+        self._waits = waits
+        self._faults = faults
+        self._restoring = asyncio.Lock()
+        self._provisional: set[Member] = set()
+        self._saves = 0
+        self._restores = 0
+        self._last_restored = 0
+        self._saves_at_restore = 0
+        self._faults_at_restart = 0
+
+    async def snapshot(self) -> ClusterSnapshot:
+        """Return the state of the cluster, for `restore`.
+
+        It has topics, records, configs, groups with their committed offsets, transactions and
+        producers. Every record that was acknowledged is included, and a record that is being
+        written may be included.
+
+        Raises:
+            RuntimeError: the cluster is simulated or has `data`, or most voters of the metadata
+                quorum are down.
+        """
+        return to_snapshot(self.save())
+
+    def version(self) -> object:
+        """Return a value that changes with the cluster's state, and costs the same at any size."""
+        hosting = self._local_hosting()
+        disks = [hosting.memory(broker) for broker in self._brokers.ids]
+        sizes = [(disk.size_bytes, disk.piece_count) for disk in disks]
+        offsets = [node.broker.image.offset for node in self._brokers.nodes.values()]
+        return self._restores, self._fault_count(), sizes, offsets
+
+    def save(self, previous: SavedCluster | None = None) -> SavedCluster:
+        """Return the state of the cluster; see `snapshot`.
+
+        Args:
+            previous: a state that is no longer needed. Its copies of unchanged logs are reused.
+        """
+        hosting = self._local_hosting()
+        nodes = self._brokers.nodes
+        newest = max(nodes.values(), key=lambda node: node.broker.image.offset, default=None)
+        if newest is None:
+            raise RuntimeError("no broker is running: start one before you take a snapshot")
+        image = newest.broker.image
+        voters = newest.broker.quorum.machine.history.below(image.offset)
+        alive = [voter for voter in voters.ids if voter in nodes]
+        if 2 * len(alive) <= len(voters):
+            message = (
+                f"only {len(alive)} of {len(voters)} voters are running: start most of them "
+                "before you take a snapshot"
+            )
+            raise RuntimeError(message)
+        marks = log_marks(nodes)
+        self._saves += 1
+        return SavedCluster(
+            number=self._saves,
+            fault_count=self._fault_count(),
+            marks=marks,
+            brokers=self._brokers.ids,
+            running=tuple(sorted(nodes)),
+            registered=tuple(
+                broker for broker in sorted(nodes) if _is_registered(nodes[broker], image)
+            ),
+            hosting=hosting,
+            disks=self._copy_disks(previous, marks),
+            image=image,
+            voters=voters,
+            given=self._brokers.given,
+            configs=dict(self._brokers.configs),
+            members=self._members(),
+            clients=[node.broker.clients for node in nodes.values()],
+        )
+
+    def _copy_disks(self, previous: SavedCluster | None, marks: LogMarks) -> Disks:
+        hosting = self._local_hosting()
+        nodes = self._brokers.nodes
+        if (
+            previous is None
+            or not self._descends_from(previous)
+            or previous.fault_count != self._fault_count()
+            or previous.marks.keys() != marks.keys()
+        ):
+            return hosting.disks({broker: _saved_logs(node) for broker, node in nodes.items()})
+        for partition in sorted(changed_partitions(previous.marks, marks)):
+            logs = self._brokers.view.logs(*partition)
+            for broker in nodes:
+                state = logs[broker].save() if broker in logs else None
+                storage = previous.disks.storages[broker]
+                storage.replace_log(str(partition), hosting.memory(broker), state)
+        return previous.disks
+
+    def _descends_from(self, saved: SavedCluster) -> bool:
+        """Return False if another snapshot was restored, so equal offsets may hide a change."""
+        return saved.number == self._last_restored or saved.number > self._saves_at_restore
+
+    def _fault_count(self) -> int:
+        return self._local_hosting().fault_count + self._brokers.traffic.rules_added
+
+    async def restore(self, snapshot: ClusterSnapshot, *, keep_clients: bool = False) -> None:
+        """Return to the state of a snapshot of this cluster.
+
+        Everything that happened since then is undone: records, topics, configs, groups, and
+        brokers that were added or stopped. All faults end, `clock.advance` is undone,
+        and `requests` and `connections` are empty. `bootstrap_servers` stays the same.
+        Connections of clients are closed, and the clients connect again by themselves. A member
+        of a group that has left since the snapshot does not return.
+
+        Args:
+            keep_clients: let running clients continue without skipping or repeating a record.
+                Their connections stay open, their groups and transactional ids keep their state,
+                and the partitions that they read do not use the offsets of undone records again.
+
+        Raises:
+            ValueError: the snapshot is of another cluster.
+            OSError: a port is in use.
+            TimeoutError: a broker did not register in time.
+        """
+        hosting = self._local_hosting()
+        if not isinstance(snapshot, ClusterSnapshot):
+            raise TypeError(f"snapshot must come from snapshot(), not {snapshot!r}")
+        if snapshot._hosting is not hosting:
+            raise ValueError("the snapshot is of another cluster: restore it there")
+        async with self._restoring:
+            await self._restore(from_snapshot(snapshot), keep_clients)
+
+    async def _restore(self, snapshot: SavedCluster, keep: bool) -> None:
+        from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
+        from minikafka.cluster.snapshots.rewinding import can_rewind
+
+        brokers = self._brokers
+        hosting = snapshot.hosting
+        await self._end_faults(hosting)
+        members = self._running_members(snapshot)
+        if not keep:
+            members.intersection_update(snapshot.members)
+            self._provisional.clear()
+        groups, problems = self._running_groups(snapshot, members if keep else ())
+        clients = [*snapshot.clients, *(n.broker.clients for n in brokers.nodes.values())]
+        continued = ContinuedLogs(snapshot.image, groups, clients if keep else ())
+        in_place = (
+            self._fault_count() == self._faults_at_restart
+            and self._descends_from(snapshot)
+            and can_rewind(brokers, snapshot)
+        )
+        self._restores += 1
+        self._last_restored = 0  # in case this restore is interrupted
+        self._saves_at_restore = self._saves
+        await (self._rewind if in_place else self._restart)(snapshot, continued, members, keep)
+        self._last_restored = snapshot.number
+        for problem in problems:
+            warnings.warn(problem, stacklevel=1)
+
+    async def _rewind(
+        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+    ) -> None:
+        from minikafka.cluster.snapshots.rewinding import rewind
+
+        brokers = self._brokers
+        nodes = list(brokers.nodes.values())
+        servers = [server for node in nodes for server in node.client_servers]
+        for server in servers:
+            server.hold()
+        try:
+            for broker in () if keep else brokers.nodes:
+                brokers.connections.end_all(broker, "the cluster was restored")
+            offset = await rewind(brokers, snapshot, continued, keep)
+            await self._waits.wait_until(
+                lambda: all(node.broker.image.offset >= offset for node in nodes)
+            )
+            await self._keep_members(snapshot, members)
+            brokers.traffic.journal.clear()
+            brokers.connections.forget_closed()
+        finally:
+            for server in servers:
+                server.release()
+
+    async def _restart(
+        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+    ) -> None:
+        brokers = self._brokers
+        hosting = snapshot.hosting
+        self._faults_at_restart = self._fault_count()
+        down = [hosting.storage(broker) for broker in self._down()]
+        continued.find(brokers.view, down, snapshot.disks, snapshot.registered)
+        machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
+        machines += [self._stored_machine(hosting, broker) for broker in self._down()]
+        former = [node.broker.replicas for node in brokers.nodes.values()]
+        reused = {
+            broker: node
+            for broker, node in brokers.nodes.items()
+            if broker in snapshot.running and broker not in brokers.rotated_keys
+        }
+        servers = [server for node in reused.values() for server in node.client_servers]
+        for server in servers:
+            server.hold()
+        try:
+            for broker in sorted(brokers.nodes):
+                node = brokers.nodes.pop(broker)
+                await (node.kill_broker(keep) if broker in reused else node.kill())
+            brokers.rotated_keys.clear()
+            self._put_back(snapshot, machines, continued)
+            for replicas in former:
+                replicas.release()
+            for broker in snapshot.running:
+                await brokers.start_node(broker, reused.pop(broker, None))
+            brokers.traffic.journal.clear()
+            brokers.connections.forget_closed()
+            await self._wait_until_ready(snapshot)
+            await self._keep_members(snapshot, members)
+        finally:
+            for node in reused.values():
+                await node.unplug()
+            for server in servers:
+                server.release()
+
+    async def _end_faults(self, hosting: LocalHosting) -> None:
+        self._faults.clear()
+        await self._brokers.end_faults()
+        hosting.change_links(Heal())
+        for _ in range(TURNS):  # the brokers notice which clients have closed their connections
+            await pause(hosting.time, 0)
+
+    def _members(self) -> dict[Member, int]:
+        return {
+            member: runner.partition.topic_partition.partition
+            for runner in self._group_runners()
+            for member in runner.coordinator.members()
+        }
+
+    def _running_members(self, snapshot: SavedCluster) -> set[Member]:
+        """Return the members of the snapshot that have not left, and new ones with a client."""
+        loaded = [each for each in self._group_runners() if not each.loading]
+        known = {each.partition.topic_partition.partition for each in loaded}
+        connected = [node.broker.groups.connected for node in self._brokers.nodes.values()]
+        return {member for member, at in snapshot.members.items() if at not in known} | {
+            member
+            for member in self._members()
+            if member in snapshot.members or any(member in each for each in connected)
+        }
+
+    def _running_groups(
+        self, snapshot: SavedCluster, members: Collection[Member]
+    ) -> tuple[set[str], list[str]]:
+        """Return the groups that can continue, and a warning for each one that loses a topic."""
+        groups = {name for name, _ in members}
+        problems = []
+        # Provisional members get no warning: a test may just have left its consumer open.
+        lasting = {name for name, _ in snapshot.members.keys() - self._provisional}
+        for name in sorted(groups):
+            with suppress(KafkaError):  # its coordinator is down
+                group = self._waits.group(name)
+                read = {each.topic for member in group.members for each in member.partitions}
+                lost = sorted(read - snapshot.image.topics.keys())
+                if lost or group.kind == "share":  # the brokers have a share group's positions
+                    groups.remove(name)
+                if lost and name in lasting:
+                    problems.append(
+                        f"a consumer of the group {name!r} is still running, and the reset deletes "
+                        f"its topic {lost[0]!r}, so it may skip records: close it, or create the "
+                        "topic before the test or the snapshot"
+                    )
+        return groups, problems
+
+    def _local_hosting(self) -> LocalHosting:
+        hosting = self._brokers.hosting
+        if not isinstance(hosting, LocalHosting):
+            raise RuntimeError("a simulated cluster has no snapshots: run the scenario again")
+        if self._brokers.files is not None:
+            raise RuntimeError(
+                "a cluster with files has no snapshots: stop it, and copy its folder instead"
+            )
+        return hosting
+
+    def _down(self) -> list[int]:
+        return [broker for broker in self._brokers.ids if broker not in self._brokers.nodes]
+
+    def _stored_machine(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
+        """Return the quorum state of a broker that is down."""
+        return open_quorum_machine(
+            self._brokers.configs[broker],
+            hosting.directory_id(broker),
+            self._brokers.first_voters,
+            hosting.storage(broker),
+            self._brokers.next_seeds(broker),
+        )
+
+    def _put_back(
+        self, snapshot: SavedCluster, machines: list[QuorumMachine], continued: ContinuedLogs
+    ) -> None:
+        """Replace all disks by those of the snapshot, with metadata that continues the log."""
+        from minikafka.cluster.snapshots.restored_metadata import (
+            fenced_except,
+            metadata_checkpoint,
+            raised_image,
+            store_metadata,
+        )
+
+        hosting = snapshot.hosting
+        hosting.put_back(snapshot.disks)
+        ends = [machine.log.log_end_offset for machine in machines]
+        offset = max(snapshot.image.offset, *ends) + len(snapshot.brokers) + 1
+        epoch = max(snapshot.image.epoch, *(machine.epoch for machine in machines))
+        image = raised_image(
+            fenced_except(continued.image, snapshot.registered),
+            offset,
+            {
+                broker: incarnation_id(self._brokers.next_seeds(broker))
+                for broker in snapshot.registered
+            },
+        )
+        continued.write(hosting.storage, image)
+        checkpoint = metadata_checkpoint(image, epoch, snapshot.voters, hosting.clock.wall_ms())
+        for broker in snapshot.brokers:
+            store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
+        self._brokers.ids = snapshot.brokers
+        self._brokers.given, self._brokers.configs = snapshot.given, dict(snapshot.configs)
+        known = {*snapshot.brokers, *snapshot.disks.storages}
+        for broker in sorted(self._brokers.starts.keys() - known):
+            del self._brokers.starts[broker]  # `add_broker` gives out its id again
+
+    async def _wait_until_ready(self, snapshot: SavedCluster) -> None:
+        """Elect a controller and wait until the brokers are registered."""
+        voters = [broker for broker in snapshot.running if broker in snapshot.voters.ids]
+        self._brokers.nodes[voters[0]].broker.quorum.campaign()
+        deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
+        for broker in snapshot.running:
+            node = self._brokers.nodes[broker]
+            await node.within(node.ready(deadline))
+
+    async def _keep_members(self, snapshot: SavedCluster, members: set[Member]) -> None:
+        """Remove the other members, because a rebalance would wait for them.
+
+        A member that joined after the snapshot may belong to an application that was slow to start,
+        or to a consumer that a test has left open and that would never rejoin. So it is
+        provisional, and gives way to the next client of its group.
+        """
+        self._provisional = members - (snapshot.members.keys() - self._provisional)
+        runners = self._group_runners()
+        await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
+        for runner in runners:
+            await wait_for(runner.end_sessions({*members}))
+            runner.end_on_newcomer({*self._provisional}, members)
+
+    def _group_runners(self) -> list[GroupCoordinatorRunner]:
+        return [
+            runner
+            for node in self._brokers.nodes.values()
+            for runner in node.broker.groups.all()
+        ]
+
+
+def _is_registered(node: Node, image: MetadataImage) -> bool:
+    """Return True if the image has the registration of this process of the broker."""
+    broker = image.brokers.get(node.node_id)
+    return broker is not None and (
+        broker.incarnation_id == node.broker.lifecycle.incarnation_id
+    )
+
+
+def _saved_logs(node: Node) -> dict[str, SavedLog]:
+    """Return the state of the logs that have batches; an empty log is quickly read from its files."""
+    logs = [partition.log for partition in node.broker.replicas]
+    return {log.name: log.save() for log in logs if log.size_bytes}

@@ -1,0 +1,174 @@
+"""Restores a snapshot in the running brokers, by replacing only the logs that have changed.
+
+Each broker drops its replicas of the changed partitions, as after a reassignment, and gets their
+files from the snapshot. The controller then gives these partitions a new leader epoch, so the
+brokers open them and load their coordinators. It also deletes the topics that are new.
+
+This undoes records, offsets, groups, transactions and new topics. `can_rewind` is false after any
+other change, and `restoring` then restarts the brokers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from operator import attrgetter
+
+from msgspec.structs import asdict, replace
+
+from minikafka.broker.broker import Broker
+from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
+from minikafka.broker.fetch.fetch_sessions import ParkedFetch
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
+from minikafka.cluster.snapshots.saved_cluster import (
+    SavedCluster,
+    changed_partitions,
+    have_same_acls,
+    log_marks,
+)
+from minikafka.core.base.decisions import Decision
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
+from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
+from minikafka.core.metadata.image_parts import MetadataContent, PartitionImage, TopicImage
+from minikafka.core.metadata.metadata_records import (
+    MetadataRecord,
+    PartitionChanged,
+    TopicRemoved,
+)
+
+_HANDLED = ("brokers", "topics", "topic_names", "configs", "next_producer_id", "acls")
+_other_metadata = attrgetter(
+    *(name for name in MetadataContent.__struct_fields__ if name not in _HANDLED)
+)
+_without_epochs = attrgetter(
+    *(name for name in PartitionImage.__struct_fields__ if not name.endswith("_epoch"))
+)
+
+
+def can_rewind(brokers: Brokers, saved: SavedCluster) -> bool:
+    """Return True if only logs have changed, and topics were added. There was no fault."""
+    running = tuple(sorted(brokers.nodes))
+    controller_id = brokers.view.controller()
+    if controller_id is None or not running == brokers.ids == saved.brokers == saved.registered:
+        return False
+    controller = brokers.nodes[controller_id].broker.quorum.controller
+    assert controller is not None
+    image = controller.image
+    return (
+        brokers.given == saved.given
+        and brokers.nodes[controller_id].broker.quorum.machine.voter_set.ids == saved.voters.ids
+        and all(_is_rewindable(node.broker, image) for node in brokers.nodes.values())
+        and _only_adds_topics(saved.image, image)
+    )
+
+
+def _is_rewindable(broker: Broker, newest: MetadataImage) -> bool:
+    # Quotas, client metrics and share groups have state that is in no log.
+    return (
+        broker.image.offset == newest.offset
+        and broker.lifecycle.is_unfenced
+        and not broker.config.metadata_apply_delay_ms
+        and broker.quotas is None
+        and "telemetry" not in vars(broker)
+        and "shares" not in vars(broker)
+        and SHARE_STATE_TOPIC not in newest.topics
+    )
+
+
+def _only_adds_topics(old: MetadataImage, new: MetadataImage) -> bool:
+    configs = {
+        (kind, name): values
+        for (kind, name), values in new.configs.items()
+        if kind != TOPIC_RESOURCE or name in old.topics
+    }
+    return (
+        configs == old.configs
+        and _other_metadata(old) == _other_metadata(new)
+        and have_same_acls(old, new)
+        and all(_is_same(topic, new.topics.get(name)) for name, topic in old.topics.items())
+    )
+
+
+def _is_same(old: TopicImage, new: TopicImage | None) -> bool:
+    if old == new:
+        return True
+    return (
+        new is not None
+        and old.topic_id == new.topic_id
+        and [*map(_without_epochs, old.partitions)] == [*map(_without_epochs, new.partitions)]
+    )
+
+
+async def rewind(
+    brokers: Brokers, saved: SavedCluster, continued: ContinuedLogs, keep_clients: bool
+) -> int:
+    """Put the changed logs back; return the metadata offset at which the brokers serve them.
+
+    Hold the servers for clients first.
+    """
+    for node in brokers.nodes.values():
+        _interrupt(node, keep_clients)
+    changed = changed_partitions(saved.marks, log_marks(brokers.nodes))
+    changed.update(_with_classic_groups(brokers))
+    continued.find(brokers.view, (), saved.disks, saved.registered, only=changed)
+    kept = continued.image.topics
+    partitions = sorted(partition for partition in changed if partition.topic in kept)
+    image = brokers.view.image()
+    dropped = []
+    for partition in partitions:
+        name = str(partition)
+        for broker in brokers.view.partition_image(*partition).replicas:
+            dropped.append(brokers.nodes[broker].broker.replicas.drop(partition))
+            source = saved.disks.storages[broker]
+            saved.hosting.memory(broker).replace_log(name, source, source.logs.get(name))
+    continued.write(saved.hosting.storage, image)
+    for log in dropped:
+        log.release()
+    records = tuple(_records(image, kept, partitions))
+    controller = brokers.nodes[brokers.view.controller()].broker
+    await controller.quorum.decide(lambda *_: Decision(records, None))
+    return controller.image.offset
+
+
+def _interrupt(node: Node, keep_clients: bool) -> None:
+    """End the requests of clients, and forget what a restarted broker would not know."""
+    broker = node.broker
+    broker.purgatory.expire_all(ParkedFetch)
+    node.hang_up()
+    for server in node.client_servers:
+        for connection in server.connections:
+            if not (keep_clients and connection.is_at_rest):
+                connection.abort("the cluster was restored")
+    broker.fetch_sessions.close_consumers()
+    broker.groups.internal_topics.refused.clear()
+    # Otherwise retention would delete records with old timestamps during an arbitrary test.
+    broker.work.restart_periods()
+
+
+def _with_classic_groups(brokers: Brokers) -> Iterator[TopicPartition]:
+    """Yield the partitions of classic groups, which write no record until a rebalance ends."""
+    for node in brokers.nodes.values():
+        for runner in node.broker.groups.all():
+            if runner.coordinator.groups():
+                yield runner.partition.topic_partition
+
+
+def _records(
+    image: MetadataImage, kept: Collection[str], partitions: Collection[TopicPartition]
+) -> Iterator[MetadataRecord]:
+    for name, topic in image.topics.items():
+        if name not in kept:
+            yield TopicRemoved(topic.topic_id)
+    for name, number in partitions:
+        topic = image.topics[name]
+        state = topic.partitions[number]
+        # Only a change of the leader begins an epoch. Brokers apply both records together.
+        for leader in (NO_LEADER, state.leader):
+            state = replace(
+                state,
+                leader=leader,
+                leader_epoch=state.leader_epoch + (leader != state.leader),
+                partition_epoch=state.partition_epoch + 1,
+            )
+            yield PartitionChanged(topic.topic_id, number, **asdict(state))
