@@ -7,7 +7,7 @@ EnvelopeUtils; KIP-590.
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from msgspec import msgpack
 
@@ -24,6 +24,9 @@ from minikafka.core.wire.codec import (
 from minikafka.core.wire.primitives import LENGTH_BYTES
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import EnvelopeRequest
 
 
 class ForwardedRequest(NamedTuple):
@@ -48,13 +51,14 @@ def wrap_request(api_key: int, version: int, request: object, client: ForwardedC
     return build_request(ApiKey.ENVELOPE, 0, shape)
 
 
-def unwrap_request(envelope: Any) -> ForwardedRequest:
+def unwrap_request(envelope: EnvelopeRequest) -> ForwardedRequest:
     """Return the request in an envelope."""
     frame = memoryview(envelope.request_data)
     header = decode_header(frame)
     key = header.api_key
     version = header.api_version
-    kind, name, token_authenticated = msgpack.decode(envelope.request_principal)
+    principal = cast("bytes", envelope.request_principal)  # `wrap_request` always sets it
+    kind, name, token_authenticated = msgpack.decode(principal)
     client = ForwardedClient(
         header.client_id,
         Principal(name, kind),

@@ -7,7 +7,7 @@ which accepts or rejects each resource as a whole. Counterpart: kafka.server.Con
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.apis.permissions import config_refusal
@@ -27,14 +27,24 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, build_request, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import (
+        AlterConfigsRequest,
+        IncrementalAlterConfigsRequest,
+    )
 
-def configs_refused(request: Any, error: KafkaError, version: int) -> Shape:
+    _ConfigsRequest: TypeAlias = AlterConfigsRequest | IncrementalAlterConfigsRequest
+
+
+def configs_refused(request: _ConfigsRequest, error: KafkaError, version: int) -> Shape:
     """Return a response with the same error for all resources."""
     refusal = ConfigRefusal(error.code, error.message)
     return {"responses": [_result(each, refusal) for each in _resources(request)]}
 
 
-async def change_configs(request: Any, context: RequestContext, api_key: ApiKey) -> Shape:
+async def change_configs(
+    request: _ConfigsRequest, context: RequestContext, api_key: ApiKey
+) -> Shape:
     """Change configs and return the response, with a result for each resource in their order."""
     replaces = api_key is ApiKey.ALTER_CONFIGS
     command = AlterConfigs(_resources(request), request.validate_only, replaces)
@@ -125,7 +135,7 @@ async def _decided(
     }
 
 
-def _resources(request: Any) -> tuple[ConfigResource, ...]:
+def _resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
     return tuple(
         ConfigResource(
             each.resource_type,

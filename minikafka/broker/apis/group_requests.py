@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 from minikafka.broker.apis.permissions import (
     NOT_ASKED,
@@ -28,6 +28,15 @@ from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import (
+        ConsumerGroupDescribeRequest,
+        ShareGroupDescribeRequest,
+    )
+
+    _DescribeRequest: TypeAlias = ConsumerGroupDescribeRequest | ShareGroupDescribeRequest
+
 
 T = TypeVar("T")
 
@@ -127,7 +136,7 @@ def respond_on_failure(
 
 
 def describe_groups(
-    request: Any,
+    request: _DescribeRequest,
     context: RequestContext,
     describe: Callable[[GroupCoordinator, str], tuple[ConsumerGroup | ShareGroup, str]],
     member_fields: Callable[[Any, Any, MetadataImage], Shape] = lambda *_: {},
@@ -209,7 +218,7 @@ def _held(member: ConsumerMember | ShareMember) -> Partitions:
     }
 
 
-def describe_refused(request: Any, error: KafkaError, version: int) -> Shape:
+def describe_refused(request: _DescribeRequest, error: KafkaError, version: int) -> Shape:
     """Return a response of `describe_groups` in which each group has this error."""
     return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
 

@@ -32,7 +32,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -45,6 +45,10 @@ from minikafka.core.log.timestamps import TimestampOffset, max_timestamp, offset
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ListOffsetsRequest
+
 
 _LATEST = -1
 _EARLIEST = -2
@@ -79,15 +83,15 @@ def _result(index: int, code: ErrorCode, found: TimestampOffset = _NOT_FOUND) ->
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    topics = partition_results(
-        request.topics, lambda _, asked: _result(asked.partition_index, error.code)
-    )
-    return {"topics": topics}
+def _error_shape(request: ListOffsetsRequest, error: KafkaError, version: int) -> Shape:
+    def partition_error(topic: str, asked: ListOffsetsRequest.Partition) -> Shape:
+        return _result(asked.partition_index, error.code)
+
+    return {"topics": partition_results(request.topics, partition_error)}
 
 
 @api(ApiKey.LIST_OFFSETS, on_error=_error_shape)
-def list_offsets(request: Any, context: RequestContext) -> Shape:
+def list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
     """Return the offset of each partition at the requested timestamp."""
     answers: dict[str, dict[int, Shape]] = {}
     for topic in request.topics:
@@ -110,7 +114,12 @@ def list_offsets(request: Any, context: RequestContext) -> Shape:
     }
 
 
-def _answer(topic: str, asked: Any, request: Any, context: RequestContext) -> Shape:
+def _answer(
+    topic: str,
+    asked: ListOffsetsRequest.Partition,
+    request: ListOffsetsRequest,
+    context: RequestContext,
+) -> Shape:
     version = context.api_version
     timestamp = asked.timestamp
     if timestamp < 0 and version < _KNOWN_FROM.get(timestamp, version + 1):
@@ -125,7 +134,12 @@ def _answer(topic: str, asked: Any, request: Any, context: RequestContext) -> Sh
     return _result(asked.partition_index, ErrorCode.NONE, found)
 
 
-def _look_up(topic: str, asked: Any, request: Any, context: RequestContext) -> TimestampOffset:
+def _look_up(
+    topic: str,
+    asked: ListOffsetsRequest.Partition,
+    request: ListOffsetsRequest,
+    context: RequestContext,
+) -> TimestampOffset:
     partition = _partition(topic, asked, request.replica_id, context)
     from_consumer = request.replica_id == _CONSUMER
     # Kafka validates the isolation level per partition.
@@ -153,7 +167,9 @@ def _look_up(topic: str, asked: Any, request: Any, context: RequestContext) -> T
     return _NOT_FOUND
 
 
-def _partition(topic: str, asked: Any, replica_id: int, context: RequestContext) -> Partition:
+def _partition(
+    topic: str, asked: ListOffsetsRequest.Partition, replica_id: int, context: RequestContext
+) -> Partition:
     replicas = context.broker.replicas
     epoch = optional(asked, "current_leader_epoch", NO_LEADER_EPOCH)
     if replica_id == _DEBUGGING:

@@ -25,8 +25,8 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container
-from typing import Any
+from collections.abc import Collection, Container, Sequence
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.auto_topics import create_missing
 from minikafka.broker.apis.permissions import (
@@ -51,12 +51,16 @@ from minikafka.core.wire.codec import encode_once
 from minikafka.core.wire.shapes import Shape, build_response, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import MetadataRequest
+
+
 # From this number of partitions on, a response is kept for the next client.
 _LARGE = 200
 _KEPT_MAX = 4
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: MetadataRequest, error: KafkaError, version: int) -> Shape:
     return {
         "brokers": [],
         "cluster_id": None,
@@ -70,7 +74,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.METADATA, on_error=_error_shape)
-def metadata(request: Any, context: RequestContext) -> Any:
+def metadata(request: MetadataRequest, context: RequestContext) -> Any:
     """Return the brokers and topics in this broker's applied metadata.
 
     All clients get the same bytes of a large response until the metadata changes, because it
@@ -103,7 +107,7 @@ def metadata(request: Any, context: RequestContext) -> Any:
     return answer
 
 
-def _key(request: Any, context: RequestContext, controller_id: BrokerId) -> object:
+def _key(request: MetadataRequest, context: RequestContext, controller_id: BrokerId) -> object:
     """Return everything besides the metadata on which a response depends."""
     asked = request.topics
     return (
@@ -124,7 +128,10 @@ def _is_large(topics: list[Any]) -> bool:
 
 
 def _response(
-    request: Any, context: RequestContext, controller_id: BrokerId, topics: list[Shape]
+    request: MetadataRequest,
+    context: RequestContext,
+    controller_id: BrokerId,
+    topics: list[Shape],
 ) -> Shape:
     broker = context.broker
     image = broker.metadata.shown
@@ -150,7 +157,10 @@ def _response(
 
 
 def _topics(
-    request: Any, image: MetadataImage, addresses: Container[BrokerId], context: RequestContext
+    request: MetadataRequest,
+    image: MetadataImage,
+    addresses: Container[BrokerId],
+    context: RequestContext,
 ) -> list[Shape]:
     version = context.api_version
     asked = request.topics
@@ -182,7 +192,9 @@ def _topics(
     ]
 
 
-def _wanted(asked: Any, version: int) -> tuple[list[str], list[TopicId]]:
+def _wanted(
+    asked: Sequence[MetadataRequest.Topic], version: int
+) -> tuple[list[str], list[TopicId]]:
     """Return the distinct names and the distinct ids of a request."""
     names = dict.fromkeys(topic.name for topic in asked)
     topic_ids = dict.fromkeys(optional(topic, "topic_id", None) for topic in asked)
@@ -192,7 +204,7 @@ def _wanted(asked: Any, version: int) -> tuple[list[str], list[TopicId]]:
     if None in names and not topic_ids:
         # Neither name nor id: Kafka fails with this code.
         raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
-    return list(names), list(topic_ids)
+    return [name for name in names if name is not None], list(topic_ids)
 
 
 def _known(
@@ -222,7 +234,9 @@ def _known(
     )
 
 
-def _missing(names: list[str], request: Any, context: RequestContext) -> list[Shape]:
+def _missing(
+    names: list[str], request: MetadataRequest, context: RequestContext
+) -> list[Shape]:
     """Return the errors of missing topics, and create them if the request and the broker allow it."""
     creates = (
         optional(request, "allow_auto_topic_creation", True)
@@ -249,6 +263,6 @@ def _missing(names: list[str], request: Any, context: RequestContext) -> list[Sh
     ]
 
 
-def _operations(request: Any, name: str, context: RequestContext) -> int:
+def _operations(request: MetadataRequest, name: str, context: RequestContext) -> int:
     asked = optional(request, "include_topic_authorized_operations", False)
     return shown_operations(context, ResourceType.TOPIC, name, asked=asked)

@@ -21,7 +21,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
 from minikafka.broker.apis.registry import api
@@ -32,12 +32,18 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import OffsetCommitRequest
+
+
 _NO_GENERATION = -1
 _EPOCHS_FROM = 9
 
 
 @api(ApiKey.OFFSET_COMMIT, on_error=commit_refused)
-def offset_commit(request: Any, context: RequestContext) -> Shape | Deferred[Shape]:
+def offset_commit(
+    request: OffsetCommitRequest, context: RequestContext
+) -> Shape | Deferred[Shape]:
     """Commit a group's offsets."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     offsets = OffsetsInRequest(request, context)

@@ -21,7 +21,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -40,6 +40,13 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import OffsetFetchRequest
+
+    # Up to version 7, and from version 8 on.
+    _RequestedTopic: TypeAlias = OffsetFetchRequest.Topic | OffsetFetchRequest.Topics
+
+
 _NO_EPOCH = -1
 _IDS_FROM = 10
 # Errors that Kafka sends as NOT_COORDINATOR, because older clients handle only that code.
@@ -56,7 +63,7 @@ def _partition(index: int, value: CommittedOffset | None, code: ErrorCode) -> Sh
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: OffsetFetchRequest, error: KafkaError, version: int) -> Shape:
     if version >= 8:
         return {
             "groups": [
@@ -64,12 +71,12 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
                 for group in request.groups
             ]
         }
-    topics = _refused(request.topics, error.code) if version < 2 else []
+    topics = _refused(request.topics or (), error.code) if version < 2 else []
     return {"error_code": error.code, "topics": topics}
 
 
 @api(ApiKey.OFFSET_FETCH, on_error=_error_shape)
-async def offset_fetch(request: Any, context: RequestContext) -> Shape:
+async def offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
     """Return the committed offsets of groups."""
     stable = optional(request, "require_stable", False)
     if context.api_version >= 8:
@@ -86,11 +93,11 @@ async def offset_fetch(request: Any, context: RequestContext) -> Shape:
         return {"groups": groups}
     code, topics = await _of_group(request.group_id, request.topics, stable, context)
     if code != ErrorCode.NONE and context.api_version < 2:
-        topics = _refused(request.topics, code)
+        topics = _refused(request.topics or (), code)
     return {"error_code": code, "topics": topics}
 
 
-def _refused(topics: Sequence[Any], code: ErrorCode) -> list[Shape]:
+def _refused(topics: Sequence[_RequestedTopic], code: ErrorCode) -> list[Shape]:
     """Return the error in each partition, because version 1 has no other place for it."""
     return partition_results(
         topics, lambda _, index: _partition(index, None, code), "partition_indexes"
@@ -99,7 +106,7 @@ def _refused(topics: Sequence[Any], code: ErrorCode) -> list[Shape]:
 
 async def _of_group(
     group_id: str,
-    topics: Sequence[Any] | None,
+    topics: Sequence[_RequestedTopic] | None,
     stable: bool,
     context: RequestContext,
     member: tuple[str | None, int] = (None, _NO_EPOCH),
@@ -158,22 +165,23 @@ class _Found:
             if (name in topics or not self._by_id) and self._may_describe(name)
         ]
 
-    def of_topics(self, topics: Iterable[Any]) -> list[Shape]:
+    def of_topics(self, topics: Iterable[_RequestedTopic]) -> list[Shape]:
         """Return the offsets of some topics, and then the topics with an error."""
         shapes: list[Shape] = []
         refused: list[Shape] = []
         for topic in topics:
             by_id = self._by_id
             numbers = topic.partition_indexes
-            name = self._image.topic_names.get(topic.topic_id) if by_id else topic.name
+            topic_id = optional(topic, "topic_id", None)
+            name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
-                shapes.append(self._topic(name, topic.topic_id if by_id else ZERO_ID, numbers))
+                shapes.append(self._topic(name, topic_id if by_id else ZERO_ID, numbers))
                 continue
             code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             if name is None:
                 code = ErrorCode.UNKNOWN_TOPIC_ID
             partitions = [_partition(index, None, code) for index in numbers]
-            label = {"topic_id": topic.topic_id} if by_id else {"name": name}
+            label = {"topic_id": topic_id} if by_id else {"name": name}
             refused.append({**label, "partitions": partitions})
         return shapes + refused
 

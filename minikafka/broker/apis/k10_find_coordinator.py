@@ -21,7 +21,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from types import MappingProxyType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.auto_topics import create_missing
 from minikafka.broker.apis.registry import api, error_fields
@@ -39,6 +39,10 @@ from minikafka.core.security.authorization import (
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import FindCoordinatorRequest
+
+
 _GROUP = 0
 _TRANSACTION = 1
 _SHARE = 2
@@ -53,7 +57,7 @@ _NO_NODE = {"node_id": -1, "host": "", "port": -1}
 _TOPIC_WAIT_MS = 1_000
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: FindCoordinatorRequest, error: KafkaError, version: int) -> Shape:
     refused = {**error_fields(error), **_NO_NODE}
     if version < 4:
         return refused
@@ -61,7 +65,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.FIND_COORDINATOR, on_error=_error_shape)
-async def find_coordinator(request: Any, context: RequestContext) -> Shape:
+async def find_coordinator(request: FindCoordinatorRequest, context: RequestContext) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
     key_type = optional(request, "key_type", _GROUP)

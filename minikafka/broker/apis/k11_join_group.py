@@ -19,7 +19,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_group_id,
@@ -42,6 +42,10 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import JoinGroupRequest
+
+
 # Kafka checks these before it looks up the group, and then returns the member id.
 _BY_FORM = (ErrorCode.INVALID_GROUP_ID, ErrorCode.INVALID_SESSION_TIMEOUT)
 
@@ -60,13 +64,13 @@ def _shape(answer: JoinAnswer, version: int) -> Shape:
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: JoinGroupRequest, error: KafkaError, version: int) -> Shape:
     member_id = request.member_id if error.code in _BY_FORM else UNKNOWN_MEMBER
     return _shape(JoinAnswer(error.code, member_id), version)
 
 
 @api(ApiKey.JOIN_GROUP, on_error=_error_shape)
-def join_group(request: Any, context: RequestContext) -> Deferred[Shape]:
+def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Add a consumer to a group."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)

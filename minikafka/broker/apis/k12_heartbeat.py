@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, note_member
 from minikafka.broker.apis.registry import api
@@ -23,14 +23,17 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import HeartbeatRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: HeartbeatRequest, error: KafkaError, version: int) -> Shape:
     loading = error.code == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     return {"error_code": ErrorCode.NONE if loading else error.code}
 
 
 @api(ApiKey.HEARTBEAT, on_error=_error_shape)
-def heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+def heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Shape]:
     """Extend a member's session."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)

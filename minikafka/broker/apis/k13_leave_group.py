@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.registry import api, error_only
@@ -24,9 +24,12 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import LeaveGroupRequest
+
 
 @api(ApiKey.LEAVE_GROUP, on_error=error_only)
-def leave_group(request: Any, context: RequestContext) -> Deferred[Shape]:
+def leave_group(request: LeaveGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Remove members from a group."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, respond_on_failure
 from minikafka.broker.apis.registry import api
@@ -24,6 +24,9 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import SyncGroupRequest
+
 
 def _shape(answer: SyncAnswer) -> Shape:
     return {
@@ -34,12 +37,12 @@ def _shape(answer: SyncAnswer) -> Shape:
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: SyncGroupRequest, error: KafkaError, version: int) -> Shape:
     return _shape(SyncAnswer(error.code))
 
 
 @api(ApiKey.SYNC_GROUP, on_error=_error_shape)
-def sync_group(request: Any, context: RequestContext) -> Deferred[Shape]:
+def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Return a member's assignment."""
     protocol_type = optional(request, "protocol_type", None)
     protocol_name = optional(request, "protocol_name", None)

@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import NOT_ASKED, check_permission, shown_operations
 from minikafka.broker.apis.registry import api, error_fields
@@ -25,8 +25,11 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeGroupsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: DescribeGroupsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "groups": [
             _shape(DescribedGroup(group_id, ""), NOT_ASKED, error)
@@ -36,7 +39,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_GROUPS, on_error=_error_shape)
-def describe_groups(request: Any, context: RequestContext) -> Shape:
+def describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
     """Describe groups and their members."""
     asked = optional(request, "include_authorized_operations", False)
     return {"groups": [_group(each, context, asked=asked) for each in request.groups]}

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -22,9 +22,12 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ListGroupsRequest
+
 
 @api(ApiKey.LIST_GROUPS, on_error=error_only)
-def list_groups(request: Any, context: RequestContext) -> Shape:
+def list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
     """Return the groups that this broker coordinates and the client may describe."""
     states = [each.strip().lower() for each in optional(request, "states_filter", ())]
     types = [each.strip().lower() for each in optional(request, "types_filter", ())]

@@ -18,7 +18,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.rejected_logins import rejected
@@ -28,9 +28,12 @@ from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import SaslHandshakeRequest
+
 
 @api(ApiKey.SASL_HANDSHAKE, on_error=error_only)
-async def sasl_handshake(request: Any, context: RequestContext) -> Shape:
+async def sasl_handshake(request: SaslHandshakeRequest, context: RequestContext) -> Shape:
     """Begin to authenticate a client."""
     session = context.session
     if not isinstance(session, SaslSession) or session.is_complete:

@@ -25,7 +25,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -35,12 +35,16 @@ from minikafka.core.wire.releases import Release, get_release
 from minikafka.core.wire.shapes import Shape, build_response, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ApiVersionsRequest
+
+
 # The valid form of a client software name and version (KIP-511).
 _SOFTWARE = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?")
 
 
 @api(ApiKey.API_VERSIONS, on_error=error_only)
-def api_versions(request: Any, context: RequestContext) -> Any:
+def api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
     """Return the advertised versions of all APIs."""
     if context.api_version >= 3 and not (
         _SOFTWARE.fullmatch(request.client_software_name)
@@ -63,7 +67,7 @@ def api_versions(request: Any, context: RequestContext) -> Any:
     return _answer(release, context.api_version, epoch, levels, bool(image.client_metrics))
 
 
-def _check_reached(request: Any, context: RequestContext) -> None:
+def _check_reached(request: ApiVersionsRequest, context: RequestContext) -> None:
     """Raise KafkaError if the request names another broker, or only one of the two ids."""
     cluster_id = optional(request, "cluster_id", None)
     node_id = optional(request, "node_id", -1)

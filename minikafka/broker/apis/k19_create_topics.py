@@ -24,7 +24,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import refused_topics
@@ -42,15 +42,18 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import CreateTopicsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: CreateTopicsRequest, error: KafkaError, version: int) -> Shape:
     # A topic that is named twice has one result.
     names = dict.fromkeys(topic.name for topic in request.topics)
     refused = (NewTopicResult(name, error.code, error.message) for name in names)
     return {"topics": [_result(each) for each in refused]}
 
 
-def _not_creatable(request: Any, context: RequestContext) -> Collection[str]:
+def _not_creatable(request: CreateTopicsRequest, context: RequestContext) -> Collection[str]:
     """Return the topics that the client may not create."""
     if context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         return ()
@@ -62,7 +65,7 @@ def _not_creatable(request: Any, context: RequestContext) -> Collection[str]:
 
 
 @api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_shape)
-async def create_topics(request: Any, context: RequestContext) -> Shape:
+async def create_topics(request: CreateTopicsRequest, context: RequestContext) -> Shape:
     """Create topics; return a result for each."""
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
@@ -87,7 +90,7 @@ async def create_topics(request: Any, context: RequestContext) -> Shape:
     }
 
 
-def _topic(topic: Any) -> NewTopic:
+def _topic(topic: CreateTopicsRequest.CreatableTopic) -> NewTopic:
     return NewTopic(
         topic.name,
         topic.num_partitions,

@@ -17,7 +17,7 @@ Versions
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.registry import api
@@ -29,8 +29,11 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DeleteTopicsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: DeleteTopicsRequest, error: KafkaError, version: int) -> Shape:
     # Kafka sends no message if the whole request fails.
     refused = dict.fromkeys(
         DeletedTopic(topic.name, topic.topic_id, error.code)
@@ -60,7 +63,7 @@ def _refusal(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
 
 
 @api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_shape)
-async def delete_topics(request: Any, context: RequestContext) -> Shape:
+async def delete_topics(request: DeleteTopicsRequest, context: RequestContext) -> Shape:
     """Delete topics; return a result for each."""
     if not context.broker.config.delete_topic_enable:
         old = context.api_version < 3
@@ -87,7 +90,7 @@ async def delete_topics(request: Any, context: RequestContext) -> Shape:
     }
 
 
-def _topics(request: Any, version: int) -> tuple[TopicRef, ...]:
+def _topics(request: DeleteTopicsRequest, version: int) -> tuple[TopicRef, ...]:
     if version < 6:
         return tuple(TopicRef(name) for name in request.topic_names)
     return tuple(TopicRef(each.name, each.topic_id or ZERO_ID) for each in request.topics)

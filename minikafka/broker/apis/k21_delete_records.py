@@ -14,7 +14,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -28,20 +28,23 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, by_topic, partition_results, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DeleteRecordsRequest
+
 
 def _result(index: int, code: ErrorCode, low_watermark: Offset = NO_OFFSET) -> Shape:
     return {"partition_index": index, "low_watermark": low_watermark, "error_code": code}
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    topics = partition_results(
-        request.topics, lambda _, asked: _result(asked.partition_index, error.code)
-    )
-    return {"topics": topics}
+def _error_shape(request: DeleteRecordsRequest, error: KafkaError, version: int) -> Shape:
+    def partition_error(topic: str, asked: DeleteRecordsRequest.Partition) -> Shape:
+        return _result(asked.partition_index, error.code)
+
+    return {"topics": partition_results(request.topics, partition_error)}
 
 
 @api(ApiKey.DELETE_RECORDS, on_error=_error_shape)
-async def delete_records(request: Any, context: RequestContext) -> Shape:
+async def delete_records(request: DeleteRecordsRequest, context: RequestContext) -> Shape:
     """Delete the records below an offset; return the low watermark of each partition.
 
     All partitions start before the first one is awaited. Safe to cancel: the deletion continues

@@ -17,7 +17,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
@@ -29,8 +29,11 @@ from minikafka.core.transactions.transaction_commands import InitProducerId, Pro
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import InitProducerIdRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: InitProducerIdRequest, error: KafkaError, version: int) -> Shape:
     return {
         "error_code": shown_error(error.code, version >= 4),
         "producer_id": NO_PRODUCER_ID,
@@ -47,7 +50,7 @@ def _check_permission(transactional_id: str | None, context: RequestContext) -> 
 
 
 @api(ApiKey.INIT_PRODUCER_ID, on_error=_error_shape)
-async def init_producer_id(request: Any, context: RequestContext) -> Shape:
+async def init_producer_id(request: InitProducerIdRequest, context: RequestContext) -> Shape:
     """Return a producer id and epoch."""
     _check_permission(request.transactional_id, context)
     known_id = optional(request, "producer_id", NO_PRODUCER_ID)

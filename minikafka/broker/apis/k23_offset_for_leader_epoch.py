@@ -15,7 +15,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -24,6 +24,9 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import OffsetForLeaderEpochRequest
 
 
 def _result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Shape:
@@ -35,19 +38,27 @@ def _result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Sha
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    def refused(topic: str, asked: Any) -> Shape:
+def _error_shape(
+    request: OffsetForLeaderEpochRequest, error: KafkaError, version: int
+) -> Shape:
+    def refused(
+        topic: str, asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
+    ) -> Shape:
         return _result(asked.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
 
     return {"topics": partition_results(request.topics, refused, name="topic")}
 
 
 @api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_shape)
-def offset_for_leader_epoch(request: Any, context: RequestContext) -> Shape:
+def offset_for_leader_epoch(
+    request: OffsetForLeaderEpochRequest, context: RequestContext
+) -> Shape:
     """Return the end offset of each requested leader epoch."""
     is_broker = context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
 
-    def result(topic: str, asked: Any) -> Shape:
+    def result(
+        topic: str, asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
+    ) -> Shape:
         if is_broker or context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic):
             return _end_of_epoch(topic, asked, context)
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
@@ -56,7 +67,11 @@ def offset_for_leader_epoch(request: Any, context: RequestContext) -> Shape:
     return {"topics": partition_results(request.topics, result, name="topic")}
 
 
-def _end_of_epoch(topic: str, asked: Any, context: RequestContext) -> Shape:
+def _end_of_epoch(
+    topic: str,
+    asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition,
+    context: RequestContext,
+) -> Shape:
     partition = TopicPartition(topic, asked.partition)
     try:
         current = optional(asked, "current_leader_epoch", NO_LEADER_EPOCH)

@@ -16,7 +16,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import unknown_partitions
 from minikafka.broker.apis.registry import api, shown_error
@@ -31,16 +31,24 @@ from minikafka.core.transactions.transaction_commands import AddPartitions, Prod
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AddPartitionsToTxnRequest
+
+
 _BATCHED_FROM = 4
 
 
-def _partitions(topics: Sequence[Any]) -> tuple[TopicPartition, ...]:
+def _partitions(
+    topics: Sequence[AddPartitionsToTxnRequest.Topic],
+) -> tuple[TopicPartition, ...]:
     return tuple(
         TopicPartition(topic.name, index) for topic in topics for index in topic.partitions
     )
 
 
-def _topics(topics: Sequence[Any], codes: Mapping[TopicPartition, ErrorCode]) -> list[Shape]:
+def _topics(
+    topics: Sequence[AddPartitionsToTxnRequest.Topic], codes: Mapping[TopicPartition, ErrorCode]
+) -> list[Shape]:
     return [
         {
             "name": topic.name,
@@ -56,7 +64,7 @@ def _topics(topics: Sequence[Any], codes: Mapping[TopicPartition, ErrorCode]) ->
     ]
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: AddPartitionsToTxnRequest, error: KafkaError, version: int) -> Shape:
     if version >= _BATCHED_FROM:
         return {"error_code": error.code}
     topics = request.v3_and_below_topics
@@ -65,7 +73,9 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_shape)
-async def add_partitions_to_txn(request: Any, context: RequestContext) -> Shape:
+async def add_partitions_to_txn(
+    request: AddPartitionsToTxnRequest, context: RequestContext
+) -> Shape:
     """Add partitions to transactions, or verify that they are part of them."""
     if context.api_version < _BATCHED_FROM:
         context.require(

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
@@ -24,13 +24,16 @@ from minikafka.core.transactions.transaction_commands import AddPartitions, Prod
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AddOffsetsToTxnRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: AddOffsetsToTxnRequest, error: KafkaError, version: int) -> Shape:
     return {"error_code": shown_error(error.code, version >= 2)}
 
 
 @api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_shape)
-async def add_offsets_to_txn(request: Any, context: RequestContext) -> Shape:
+async def add_offsets_to_txn(request: AddOffsetsToTxnRequest, context: RequestContext) -> Shape:
     """Add a group's offsets to a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)

@@ -15,7 +15,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
@@ -26,15 +26,19 @@ from minikafka.core.transactions.transaction_commands import EndTransaction, Pro
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import EndTxnRequest
+
+
 _V2_FROM = 5
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: EndTxnRequest, error: KafkaError, version: int) -> Shape:
     return {"error_code": shown_error(error.code, version >= 2)}
 
 
 @api(ApiKey.END_TXN, on_error=_error_shape)
-async def end_txn(request: Any, context: RequestContext) -> Shape:
+async def end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
     """Commit or abort a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     command = EndTransaction(

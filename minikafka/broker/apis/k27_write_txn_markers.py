@@ -15,7 +15,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
@@ -33,13 +33,20 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import WriteTxnMarkersRequest
+
+
 _EPOCH_MAX = 2**15 - 1
 
 
-def _shape(request: Any, code: Callable[[Any, str, int], ErrorCode]) -> Shape:
+def _shape(
+    request: WriteTxnMarkersRequest,
+    code: Callable[[WriteTxnMarkersRequest.WritableTxnMarker, str, int], ErrorCode],
+) -> Shape:
     """Return a response in which each partition has `code(marker, topic, index)`."""
 
-    def results(marker: Any) -> list[Shape]:
+    def results(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> list[Shape]:
         def result(topic: str, index: int) -> Shape:
             return {"partition_index": index, "error_code": code(marker, topic, index)}
 
@@ -53,12 +60,12 @@ def _shape(request: Any, code: Callable[[Any, str, int], ErrorCode]) -> Shape:
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: WriteTxnMarkersRequest, error: KafkaError, version: int) -> Shape:
     return _shape(request, lambda *_: error.code)
 
 
 @api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_shape)
-async def write_txn_markers(request: Any, context: RequestContext) -> Shape:
+async def write_txn_markers(request: WriteTxnMarkersRequest, context: RequestContext) -> Shape:
     """Write the markers of ended transactions."""
     require_cluster(context, Operation.ALTER, Operation.CLUSTER_ACTION)
     asked = [
@@ -74,13 +81,15 @@ async def write_txn_markers(request: Any, context: RequestContext) -> Shape:
     return _shape(request, lambda marker, topic, index: codes[_name(marker), topic, index])
 
 
-def _name(marker: Any) -> tuple[int, int]:
+def _name(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> tuple[int, int]:
     """Return the key that distinguishes the markers of a request."""
     return marker.producer_id, marker.producer_epoch
 
 
 def _written(
-    marker: Any, partition: TopicPartition, context: RequestContext
+    marker: WriteTxnMarkersRequest.WritableTxnMarker,
+    partition: TopicPartition,
+    context: RequestContext,
 ) -> Deferred[ErrorCode] | ErrorCode:
     end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
     try:

@@ -16,7 +16,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
@@ -31,6 +31,10 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import TxnOffsetCommitRequest
+
+
 # For each version of this API, the version of Produce that verifies in the same way.
 _PRODUCE_VERSIONS = {4: 11, 5: 12, 6: 12}
 _PRODUCE_BEFORE = 10
@@ -41,7 +45,7 @@ _TOO_LARGE = (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE)
 
 
 @api(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_refused)
-async def txn_offset_commit(request: Any, context: RequestContext) -> Shape:
+async def txn_offset_commit(request: TxnOffsetCommitRequest, context: RequestContext) -> Shape:
     """Commit a group's offsets in a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)

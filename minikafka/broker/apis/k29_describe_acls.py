@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from itertools import groupby
 from operator import attrgetter
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import CloseConnection, api, error_and_message
@@ -28,9 +28,12 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeAclsRequest
+
 
 @api(ApiKey.DESCRIBE_ACLS, on_error=error_and_message)
-def describe(request: Any, context: RequestContext) -> Shape:
+def describe(request: DescribeAclsRequest, context: RequestContext) -> Shape:
     """Return the matching ACLs by resource."""
     wanted = AclFilter(
         request.resource_type_filter,

@@ -14,7 +14,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
@@ -26,8 +26,11 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import CreateAclsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: CreateAclsRequest, error: KafkaError, version: int) -> Shape:
     return {"results": [_result(error)] * len(request.creations)}
 
 
@@ -38,7 +41,7 @@ def _result(error: KafkaError | None) -> Shape:
 
 
 @api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_shape)
-async def create(request: Any, context: RequestContext) -> Shape:
+async def create(request: CreateAclsRequest, context: RequestContext) -> Shape:
     """Create ACLs; return a result for each."""
     require_cluster(context, Operation.ALTER)
     if context.broker.authorizer is None:

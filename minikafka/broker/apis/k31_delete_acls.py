@@ -14,7 +14,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api, error_fields
@@ -26,8 +26,11 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DeleteAclsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: DeleteAclsRequest, error: KafkaError, version: int) -> Shape:
     refused = _result(AclDeletion((), error.code, error.message))
     return {"filter_results": [refused] * len(request.filters)}
 
@@ -53,7 +56,7 @@ def _result(deletion: AclDeletion) -> Shape:
 
 
 @api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_shape)
-async def delete(request: Any, context: RequestContext) -> Shape:
+async def delete(request: DeleteAclsRequest, context: RequestContext) -> Shape:
     """Delete ACLs; return a result for each filter."""
     require_cluster(context, Operation.ALTER)
     if context.broker.authorizer is None:

@@ -20,7 +20,7 @@ Not done
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import config_refusal
 from minikafka.broker.apis.registry import api
@@ -51,6 +51,10 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeConfigsRequest
+
+
 _EMPTY_NAME = {
     BROKER_LOGGER_RESOURCE: "Broker id must not be empty",
     CLIENT_METRICS_RESOURCE: "Client metrics subscription name must not be empty",
@@ -59,7 +63,12 @@ _EMPTY_NAME = {
 _KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, *_EMPTY_NAME)
 
 
-def _result(resource: Any, code: ErrorCode, message: str | None, configs: list[Shape]) -> Shape:
+def _result(
+    resource: DescribeConfigsRequest.Resource,
+    code: ErrorCode,
+    message: str | None,
+    configs: list[Shape],
+) -> Shape:
     return {
         "error_code": code,
         "error_message": message or "",
@@ -69,7 +78,7 @@ def _result(resource: Any, code: ErrorCode, message: str | None, configs: list[S
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: DescribeConfigsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "results": [
             _result(resource, error.code, error.message, []) for resource in request.resources
@@ -78,7 +87,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_shape)
-def describe_configs(request: Any, context: RequestContext) -> Shape:
+def describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
     if any(each.resource_type not in _KINDS for each in request.resources):
         raise described(ErrorCode.INVALID_REQUEST)
@@ -97,7 +106,9 @@ def describe_configs(request: Any, context: RequestContext) -> Shape:
     return {"results": results + refused}
 
 
-def _describe(resource: Any, image: MetadataImage, synonyms: bool) -> Shape:
+def _describe(
+    resource: DescribeConfigsRequest.Resource, image: MetadataImage, synonyms: bool
+) -> Shape:
     try:
         entries = _entries(resource.resource_type, resource.resource_name, image)
     except KafkaError as error:

@@ -14,7 +14,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.config_changes import change_configs, configs_refused
 from minikafka.broker.apis.registry import api
@@ -22,8 +22,11 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterConfigsRequest
+
 
 @api(ApiKey.ALTER_CONFIGS, on_error=configs_refused)
-async def alter_configs(request: Any, context: RequestContext) -> Shape:
+async def alter_configs(request: AlterConfigsRequest, context: RequestContext) -> Shape:
     """Replace the configs of each resource; return a result for each."""
     return await change_configs(request, context, ApiKey.ALTER_CONFIGS)

@@ -14,7 +14,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -24,17 +24,23 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterReplicaLogDirsRequest
+
+
 # In Kafka a moving replica has a directory `topic-partition.`, then 32 digits, then `-future`.
 _SUFFIX_SIZE = 1 + 32 + len("-future")
 _NAME_SIZE_MAX = 255
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: AlterReplicaLogDirsRequest, error: KafkaError, version: int) -> Shape:
     return _shape(dict.fromkeys(_destinations(request), error.code))
 
 
 @api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_shape)
-def alter_replica_log_dirs(request: Any, context: RequestContext) -> Shape:
+def alter_replica_log_dirs(
+    request: AlterReplicaLogDirsRequest, context: RequestContext
+) -> Shape:
     """Return a result for each replica; none moves."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     codes = {
@@ -43,7 +49,7 @@ def alter_replica_log_dirs(request: Any, context: RequestContext) -> Shape:
     return _shape(codes)
 
 
-def _destinations(request: Any) -> dict[tuple[str, int], str]:
+def _destinations(request: AlterReplicaLogDirsRequest) -> dict[tuple[str, int], str]:
     return {
         (topic.name, index): each.path
         for each in request.dirs

@@ -18,7 +18,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -28,10 +28,14 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeLogDirsRequest
+
+
 _UNKNOWN_VOLUME = {"total_bytes": -1, "usable_bytes": -1}
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(request: DescribeLogDirsRequest, error: KafkaError, version: int) -> Shape:
     # Before version 3 only a directory has an error code. A client without permission gets no
     # directory.
     refused = {"error_code": error.code, "log_dir": "", "topics": [], **_UNKNOWN_VOLUME}
@@ -40,7 +44,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_shape)
-def describe_log_dirs(request: Any, context: RequestContext) -> Shape:
+def describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) -> Shape:
     """Return the replicas that this broker stores."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker

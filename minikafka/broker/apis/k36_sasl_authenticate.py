@@ -17,7 +17,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.apis.rejected_logins import rejected
@@ -28,9 +28,12 @@ from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import SaslAuthenticateRequest
+
 
 @api(ApiKey.SASL_AUTHENTICATE, on_error=error_and_message)
-async def sasl_authenticate(request: Any, context: RequestContext) -> Shape:
+async def sasl_authenticate(request: SaslAuthenticateRequest, context: RequestContext) -> Shape:
     """Check a token of a client."""
     session = context.session
     clock = context.broker.clock

@@ -15,7 +15,7 @@ Versions
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import refused_topics
@@ -31,15 +31,18 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import CreatePartitionsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: CreatePartitionsRequest, error: KafkaError, version: int) -> Shape:
     names = dict.fromkeys(topic.name for topic in request.topics)
     refused = (NewPartitionsResult(name, error.code, error.message) for name in names)
     return {"results": [_result(each) for each in refused]}
 
 
 @api(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_shape)
-async def create_partitions(request: Any, context: RequestContext) -> Shape:
+async def create_partitions(request: CreatePartitionsRequest, context: RequestContext) -> Shape:
     """Add partitions to topics; return a result for each topic."""
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
@@ -63,7 +66,7 @@ async def create_partitions(request: Any, context: RequestContext) -> Shape:
     }
 
 
-def _topic(topic: Any) -> NewPartitions:
+def _topic(topic: CreatePartitionsRequest.Topic) -> NewPartitions:
     assignments = topic.assignments
     return NewPartitions(
         topic.name,

@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.token_requests import (
@@ -37,25 +37,34 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import CreateDelegationTokenRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: CreateDelegationTokenRequest, error: KafkaError, version: int
+) -> Shape:
     return _refusal(request, error, ANONYMOUS)
 
 
-def _refusal(request: Any, error: KafkaError, requester: Principal) -> Shape:
+def _refusal(
+    request: CreateDelegationTokenRequest, error: KafkaError, requester: Principal
+) -> Shape:
     time_ms = error_time(error)
     times = dict.fromkeys(("issue_timestamp", "expiry_timestamp", "max_timestamp"), time_ms)
     people = people_shape(_owner(request, requester), requester)
     return {"error_code": error.code, **people, **times}
 
 
-def _owner(request: Any, requester: Principal) -> Principal:
+def _owner(request: CreateDelegationTokenRequest, requester: Principal) -> Principal:
     name = optional(request, "owner_principal_name", None)
     return Principal(name, request.owner_principal_type or "") if name else requester
 
 
 @api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_shape)
-async def create_delegation_token(request: Any, context: RequestContext) -> Any:
+async def create_delegation_token(
+    request: CreateDelegationTokenRequest, context: RequestContext
+) -> Any:
     """Create a token for the client, or for another user."""
     requester = context.principal
     try:
@@ -69,7 +78,7 @@ async def create_delegation_token(request: Any, context: RequestContext) -> Any:
     return {"error_code": ErrorCode.NONE, **people, **token_shape(token_id, token, context)}
 
 
-def _checked(request: Any, context: RequestContext) -> NewToken:
+def _checked(request: CreateDelegationTokenRequest, context: RequestContext) -> NewToken:
     """Validate the request and return the token to create; as in Kafka, each broker checks."""
     check_token_request(context)
     requester = context.principal

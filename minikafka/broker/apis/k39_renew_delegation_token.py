@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.token_requests import change_expiry, expiry_refused
@@ -20,9 +20,14 @@ from minikafka.core.metadata.delegation_tokens import renew_token
 from minikafka.core.wire.shapes import to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import RenewDelegationTokenRequest
+
 
 @api(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_refused)
-async def renew_delegation_token(request: Any, context: RequestContext) -> Any:
+async def renew_delegation_token(
+    request: RenewDelegationTokenRequest, context: RequestContext
+) -> Any:
     """Renew the token with this HMAC."""
     return await change_expiry(
         ApiKey.RENEW_DELEGATION_TOKEN,

@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.token_requests import change_expiry, expiry_refused
@@ -20,9 +20,14 @@ from minikafka.core.metadata.delegation_tokens import expire_token
 from minikafka.core.wire.shapes import to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ExpireDelegationTokenRequest
+
 
 @api(ApiKey.EXPIRE_DELEGATION_TOKEN, on_error=expiry_refused)
-async def expire_delegation_token(request: Any, context: RequestContext) -> Any:
+async def expire_delegation_token(
+    request: ExpireDelegationTokenRequest, context: RequestContext
+) -> Any:
     """Change when the token with this HMAC expires, or delete it."""
     return await change_expiry(
         ApiKey.EXPIRE_DELEGATION_TOKEN,

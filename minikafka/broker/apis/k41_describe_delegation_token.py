@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.token_requests import (
@@ -34,16 +34,23 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeDelegationTokenRequest
+
 
 @api(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_only)
-def describe_delegation_token(request: Any, context: RequestContext) -> Shape:
+def describe_delegation_token(
+    request: DescribeDelegationTokenRequest, context: RequestContext
+) -> Shape:
     """Return the tokens that the client may see."""
     check_token_request(context)
     if not tokens_are_enabled(context.broker.config):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
-    owners = request.owners
-    if owners is not None:
-        owners = {Principal(each.principal_name, each.principal_type) for each in owners}
+    owners = None
+    if request.owners is not None:
+        owners = {
+            Principal(each.principal_name, each.principal_type) for each in request.owners
+        }
 
     def may_see(token_id: str, owner: Principal) -> bool:
         return context.may(

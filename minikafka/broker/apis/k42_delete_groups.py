@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -21,8 +21,11 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DeleteGroupsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: DeleteGroupsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "results": [
             {"group_id": group_id, "error_code": error.code}
@@ -32,7 +35,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.DELETE_GROUPS, on_error=_error_shape)
-async def delete_groups(request: Any, context: RequestContext) -> Shape:
+async def delete_groups(request: DeleteGroupsRequest, context: RequestContext) -> Shape:
     """Delete groups and their offsets."""
     results = [
         {"group_id": group_id, "error_code": await _delete(group_id, context)}

@@ -16,7 +16,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
@@ -31,8 +31,11 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ElectLeadersRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: ElectLeadersRequest, error: KafkaError, version: int) -> Shape:
     topics = request.topic_partitions or ()
     refused = [
         ElectionResult(topic, number, error.code, error.message)
@@ -42,7 +45,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_shape)
-async def elect_leaders(request: Any, context: RequestContext) -> Shape:
+async def elect_leaders(request: ElectLeadersRequest, context: RequestContext) -> Shape:
     """Elect leaders; return a result for each partition."""
     require_cluster(context, Operation.ALTER)
     if to_ms(request.timeout) <= 0:
@@ -59,11 +62,13 @@ async def elect_leaders(request: Any, context: RequestContext) -> Shape:
     return _answer(names, results, ErrorCode.NONE)
 
 
-def _names(topics: Iterable[Any]) -> list[str]:
+def _names(topics: Iterable[ElectLeadersRequest.TopicPartitions]) -> list[str]:
     return [topic.topic for topic in topics]
 
 
-def _partitions(topics: Iterable[Any]) -> tuple[tuple[str, int], ...]:
+def _partitions(
+    topics: Iterable[ElectLeadersRequest.TopicPartitions],
+) -> tuple[tuple[str, int], ...]:
     return tuple((topic.topic, number) for topic in topics for number in topic.partitions)
 
 

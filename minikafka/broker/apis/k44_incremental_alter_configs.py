@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.config_changes import change_configs, configs_refused
 from minikafka.broker.apis.registry import api
@@ -19,8 +19,13 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import IncrementalAlterConfigsRequest
+
 
 @api(ApiKey.INCREMENTAL_ALTER_CONFIGS, on_error=configs_refused)
-async def incremental_alter_configs(request: Any, context: RequestContext) -> Shape:
+async def incremental_alter_configs(
+    request: IncrementalAlterConfigsRequest, context: RequestContext
+) -> Shape:
     """Change configs; return a result for each resource."""
     return await change_configs(request, context, ApiKey.INCREMENTAL_ALTER_CONFIGS)

@@ -14,7 +14,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api, error_fields
@@ -29,10 +29,16 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterPartitionReassignmentsRequest
+
+
 _MAY_CHANGE = "allow_replication_factor_change"
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(
+    request: AlterPartitionReassignmentsRequest, error: KafkaError, version: int
+) -> Shape:
     refused = [
         MovedPartition(move.topic, move.partition, error.code, error.message)
         for move in _moves(request)
@@ -41,7 +47,9 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
-async def alter_partition_reassignments(request: Any, context: RequestContext) -> Shape:
+async def alter_partition_reassignments(
+    request: AlterPartitionReassignmentsRequest, context: RequestContext
+) -> Shape:
     """Start or cancel reassignments."""
     require_cluster(context, Operation.ALTER)
     if not request.topics:
@@ -56,7 +64,7 @@ async def alter_partition_reassignments(request: Any, context: RequestContext) -
     return _shape(request, list(results))
 
 
-def _moves(request: Any) -> tuple[Reassignment, ...]:
+def _moves(request: AlterPartitionReassignmentsRequest) -> tuple[Reassignment, ...]:
     return tuple(
         Reassignment(topic.name, asked.partition_index, asked.replicas)
         for topic in request.topics
@@ -64,7 +72,7 @@ def _moves(request: Any) -> tuple[Reassignment, ...]:
     )
 
 
-def _shape(request: Any, results: list[MovedPartition]) -> Shape:
+def _shape(request: AlterPartitionReassignmentsRequest, results: list[MovedPartition]) -> Shape:
     """Group the results by topic; they have the order of the request."""
     rest = iter(results)
     return {

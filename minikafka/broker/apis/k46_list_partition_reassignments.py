@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
@@ -24,8 +24,13 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, by_topic, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ListPartitionReassignmentsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: ListPartitionReassignmentsRequest, error: KafkaError, version: int
+) -> Shape:
     nothing: Shape = {"replicas": [], "adding_replicas": [], "removing_replicas": []}
     topics = partition_results(
         request.topics or (),
@@ -36,7 +41,9 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
-async def list_partition_reassignments(request: Any, context: RequestContext) -> Shape:
+async def list_partition_reassignments(
+    request: ListPartitionReassignmentsRequest, context: RequestContext
+) -> Shape:
     """Return the ongoing reassignments."""
     require_cluster(context, Operation.DESCRIBE)
     wanted = None

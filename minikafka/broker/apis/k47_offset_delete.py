@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
 from minikafka.broker.apis.registry import api, error_only
@@ -23,9 +23,12 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import OffsetDeleteRequest
+
 
 @api(ApiKey.OFFSET_DELETE, on_error=error_only)
-def offset_delete(request: Any, context: RequestContext) -> Deferred[Shape]:
+def offset_delete(request: OffsetDeleteRequest, context: RequestContext) -> Deferred[Shape]:
     """Delete some of a group's offsets."""
     context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
@@ -42,7 +45,7 @@ def offset_delete(request: Any, context: RequestContext) -> Deferred[Shape]:
     }
     known = [each for each in partitions if each not in codes]
 
-    def result(topic: str, asked: Any) -> Shape:
+    def result(topic: str, asked: OffsetDeleteRequest.Partition) -> Shape:
         index = asked.partition_index
         return {"partition_index": index, "error_code": codes[TopicPartition(topic, index)]}
 

@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api
@@ -25,13 +25,18 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeClientQuotasRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: DescribeClientQuotasRequest, error: KafkaError, version: int
+) -> Shape:
     return {"error_code": error.code, "error_message": error.message, "entries": None}
 
 
 @api(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_shape)
-def describe(request: Any, context: RequestContext) -> Shape:
+def describe(request: DescribeClientQuotasRequest, context: RequestContext) -> Shape:
     """Return the quotas that the filters select."""
     check_permission(context, Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     filters = [

@@ -14,7 +14,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -29,8 +29,11 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterClientQuotasRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: AlterClientQuotasRequest, error: KafkaError, version: int) -> Shape:
     refused = (
         QuotaResult(_entity(each), error.code, error.message) for each in request.entries
     )
@@ -38,7 +41,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.ALTER_CLIENT_QUOTAS, controller=True, on_error=_error_shape)
-async def alter(request: Any, context: RequestContext) -> Shape:
+async def alter(request: AlterClientQuotasRequest, context: RequestContext) -> Shape:
     """Change quotas; return a result for each entity."""
     context.require(Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     command = AlterClientQuotas(
@@ -57,7 +60,7 @@ async def alter(request: Any, context: RequestContext) -> Shape:
     return {"entries": [_result(each) for each in results]}
 
 
-def _entity(entry: Any) -> tuple[tuple[str, str | None], ...]:
+def _entity(entry: AlterClientQuotasRequest.EntryData) -> tuple[tuple[str, str | None], ...]:
     return tuple((each.entity_type, each.entity_name) for each in entry.entity)
 
 

@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
@@ -21,15 +21,20 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeUserScramCredentialsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: DescribeUserScramCredentialsRequest, error: KafkaError, version: int
+) -> Shape:
     fields = error_and_message(request, error, version)
     # As in Kafka there is a result for each user, without the name.
     return {**fields, "results": [{**fields, "user": ""} for _ in request.users or ()]}
 
 
 @api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_shape)
-def describe(request: Any, context: RequestContext) -> Shape:
+def describe(request: DescribeUserScramCredentialsRequest, context: RequestContext) -> Shape:
     """Return the credentials of users without their secrets."""
     check_permission(context, Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     names = [each.name for each in request.users or ()]

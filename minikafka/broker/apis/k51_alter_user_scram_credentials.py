@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api
@@ -27,14 +27,19 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterUserScramCredentialsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
-    users = dict.fromkeys(each.name for each in (*request.deletions, *request.upsertions))
+
+def _error_shape(
+    request: AlterUserScramCredentialsRequest, error: KafkaError, version: int
+) -> Shape:
+    users = dict.fromkeys(change.name for change in request.deletions + request.upsertions)
     return {"results": [_result(ScramUser(user, error.code, error.message)) for user in users]}
 
 
 @api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_shape)
-async def alter(request: Any, context: RequestContext) -> Shape:
+async def alter(request: AlterUserScramCredentialsRequest, context: RequestContext) -> Shape:
     """Change SCRAM credentials; return a result for each user."""
     require_cluster(context, Operation.ALTER)
     command = AlterScramCredentials(

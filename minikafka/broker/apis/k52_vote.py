@@ -19,7 +19,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -34,13 +34,16 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import VoteRequest
+
 
 @api(ApiKey.VOTE, on_error=error_only)
-def vote(request: Any, context: RequestContext) -> Shape:
+def vote(request: VoteRequest, context: RequestContext) -> Shape:
     """Grant or reject a vote."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    partition = only_partition(request)
+    partition: VoteRequest.PartitionData = only_partition(request)
     asked = vote_asked(partition)
     error = ErrorCode.NONE
     if not _makes_sense(partition, pre_vote=asked.pre_vote):
@@ -57,7 +60,7 @@ def vote(request: Any, context: RequestContext) -> Shape:
     return quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
 
 
-def _makes_sense(partition: Any, *, pre_vote: bool) -> bool:
+def _makes_sense(partition: VoteRequest.PartitionData, *, pre_vote: bool) -> bool:
     """Return True if a candidate of this epoch can have such a log."""
     log_epoch = partition.last_offset_epoch
     epoch = partition.replica_epoch

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -26,13 +26,16 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import BeginQuorumEpochRequest
+
 
 @api(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_only)
-def begin_quorum_epoch(request: Any, context: RequestContext) -> Shape:
+def begin_quorum_epoch(request: BeginQuorumEpochRequest, context: RequestContext) -> Shape:
     """Follow the new leader."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    asked = only_partition(request)
+    asked: BeginQuorumEpochRequest.PartitionData = only_partition(request)
     fenced = asked.leader_epoch < quorum.machine.epoch
     quorum.on_leader(asked.leader_id, asked.leader_epoch)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE

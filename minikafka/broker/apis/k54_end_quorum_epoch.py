@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -24,13 +24,16 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import EndQuorumEpochRequest
+
 
 @api(ApiKey.END_QUORUM_EPOCH, on_error=error_only)
-def end_quorum_epoch(request: Any, context: RequestContext) -> Shape:
+def end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestContext) -> Shape:
     """Start an election soon."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    asked = only_partition(request)
+    asked: EndQuorumEpochRequest.PartitionData = only_partition(request)
     preferred = tuple(optional(asked, "preferred_successors", ())) or tuple(
         each.candidate_id for each in optional(asked, "preferred_candidates", ())
     )

@@ -17,7 +17,7 @@ Not done
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
@@ -32,9 +32,12 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeQuorumRequest
+
 
 @api(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_and_message)
-def describe_quorum(request: Any, context: RequestContext) -> Shape:
+def describe_quorum(request: DescribeQuorumRequest, context: RequestContext) -> Shape:
     """Describe the metadata quorum."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     asked = [

@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -27,12 +27,16 @@ from minikafka.core.metadata.controller_commands import (
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterPartitionRequest
+
+
 _RECOVERING = 1
 _UNKNOWN_BROKER_EPOCH = -1
 
 
 @api(ApiKey.ALTER_PARTITION, controller=True, on_error=error_only)
-async def alter_partition(request: Any, context: RequestContext) -> Shape:
+async def alter_partition(request: AlterPartitionRequest, context: RequestContext) -> Shape:
     """Change ISRs as a leader requests."""
     command = AlterPartition(
         request.broker_id,
@@ -50,7 +54,9 @@ async def alter_partition(request: Any, context: RequestContext) -> Shape:
     return {"error_code": ErrorCode.NONE, "topics": topics}
 
 
-def _change(topic_id: TopicId, asked: Any, version: int) -> IsrChange:
+def _change(
+    topic_id: TopicId, asked: AlterPartitionRequest.PartitionData, version: int
+) -> IsrChange:
     if version < 3:
         isr = tuple((broker_id, _UNKNOWN_BROKER_EPOCH) for broker_id in asked.new_isr)
     else:

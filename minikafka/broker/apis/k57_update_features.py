@@ -16,7 +16,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api, error_and_message
@@ -28,9 +28,12 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import UpdateFeaturesRequest
+
 
 @api(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_and_message)
-async def update_features(request: Any, context: RequestContext) -> Shape:
+async def update_features(request: UpdateFeaturesRequest, context: RequestContext) -> Shape:
     """Change the levels of features."""
     require_cluster(context, Operation.ALTER)
     updates = [
@@ -48,7 +51,7 @@ async def update_features(request: Any, context: RequestContext) -> Shape:
     return {"error_code": ErrorCode.NONE, "error_message": None, "results": results}
 
 
-def _upgrade_type(update: Any) -> UpgradeType:
+def _upgrade_type(update: UpdateFeaturesRequest.FeatureUpdateKey) -> UpgradeType:
     code = optional(update, "upgrade_type", UpgradeType.UPGRADE)
     return (
         UpgradeType(code) if code in UpgradeType.__members__.values() else UpgradeType.UNKNOWN

@@ -12,7 +12,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import REGISTERED, api
 from minikafka.broker.context import RequestContext
@@ -25,13 +25,16 @@ from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.shapes import Shape, build_response
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import EnvelopeRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: EnvelopeRequest, error: KafkaError, version: int) -> Shape:
     return {"response_data": None, "error_code": error.code}
 
 
 @api(ApiKey.ENVELOPE, controller=True, on_error=_error_shape)
-async def handle_enclosed(request: Any, context: RequestContext) -> Shape:
+async def handle_enclosed(request: EnvelopeRequest, context: RequestContext) -> Shape:
     """Handle a client's request that another broker has forwarded."""
     try:
         forwarded = unwrap_request(request)

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.broker import Broker
@@ -25,9 +25,12 @@ from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.wire.shapes import Shape, optional, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import FetchSnapshotRequest
+
 
 @api(ApiKey.FETCH_SNAPSHOT, on_error=error_only)
-def fetch_snapshot(request: Any, context: RequestContext) -> Shape:
+def fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Shape:
     """Return a part of a snapshot."""
     check_cluster(request, context.broker.cluster_id)
     topics = partition_results(
@@ -36,7 +39,12 @@ def fetch_snapshot(request: Any, context: RequestContext) -> Shape:
     return {"error_code": ErrorCode.NONE, "topics": topics}
 
 
-def _partition(broker: Broker, request: Any, topic: str, asked: Any) -> Shape:
+def _partition(
+    broker: Broker,
+    request: FetchSnapshotRequest,
+    topic: str,
+    asked: FetchSnapshotRequest.PartitionSnapshot,
+) -> Shape:
     machine = broker.quorum.machine
     snapshot = SnapshotId(asked.snapshot_id.end_offset, asked.snapshot_id.epoch)
     result: dict[str, object] = {

@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import cluster_operations
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
@@ -24,12 +24,16 @@ from minikafka.core.metadata.image import BrokerImage
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeClusterRequest
+
+
 _BROKERS = 1
 _CONTROLLERS = 2
 
 
 @api(ApiKey.DESCRIBE_CLUSTER, on_error=error_and_message)
-def describe_cluster(request: Any, context: RequestContext) -> Shape:
+def describe_cluster(request: DescribeClusterRequest, context: RequestContext) -> Shape:
     """Return the brokers of the cluster."""
     _check_endpoint_type(optional(request, "endpoint_type", _BROKERS))
     image = context.broker.metadata.shown

@@ -13,7 +13,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -25,8 +25,11 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, partition_results
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeProducersRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: DescribeProducersRequest, error: KafkaError, version: int) -> Shape:
     topics = partition_results(
         request.topics, lambda _, index: _partition(index, error.code), "partition_indexes"
     )
@@ -34,7 +37,7 @@ def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_shape)
-def describe_producers(request: Any, context: RequestContext) -> Shape:
+def describe_producers(request: DescribeProducersRequest, context: RequestContext) -> Shape:
     """Return the producers of each partition, from this replica's producer state."""
     topics = partition_results(
         request.topics,

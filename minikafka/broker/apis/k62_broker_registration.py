@@ -21,7 +21,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -33,9 +33,14 @@ from minikafka.core.metadata.controller_commands import RegisterBroker
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import BrokerRegistrationRequest
+
 
 @api(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_only)
-async def broker_registration(request: Any, context: RequestContext) -> Shape:
+async def broker_registration(
+    request: BrokerRegistrationRequest, context: RequestContext
+) -> Shape:
     """Register a broker after its start."""
     if request.cluster_id != context.broker.cluster_id:
         raise KafkaError(ErrorCode.INCONSISTENT_CLUSTER_ID)

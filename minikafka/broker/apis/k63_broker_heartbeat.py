@@ -16,7 +16,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
@@ -27,9 +27,12 @@ from minikafka.core.metadata.controller_commands import BrokerHeartbeat
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import BrokerHeartbeatRequest
+
 
 @api(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_only)
-async def broker_heartbeat(request: Any, context: RequestContext) -> Shape:
+async def broker_heartbeat(request: BrokerHeartbeatRequest, context: RequestContext) -> Shape:
     """Extend a broker's session, and return its state."""
     command = BrokerHeartbeat(
         request.broker_id,

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api, error_and_message
@@ -22,9 +22,12 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import UnregisterBrokerRequest
+
 
 @api(ApiKey.UNREGISTER_BROKER, controller=True, on_error=error_and_message)
-async def unregister_broker(request: Any, context: RequestContext) -> Shape:
+async def unregister_broker(request: UnregisterBrokerRequest, context: RequestContext) -> Shape:
     """Delete the registration of a broker."""
     require_cluster(context, Operation.ALTER)
     broker_id = request.broker_id

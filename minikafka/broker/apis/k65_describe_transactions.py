@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api
@@ -23,6 +23,9 @@ from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.core.wire.shapes import Shape, by_topic
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeTransactionsRequest
+
 
 def _refused(transactional_id: str, code: ErrorCode) -> Shape:
     # Kafka sends the defaults of the other fields.
@@ -33,14 +36,18 @@ def _refused(transactional_id: str, code: ErrorCode) -> Shape:
     }
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(
+    request: DescribeTransactionsRequest, error: KafkaError, version: int
+) -> Shape:
     return {
         "transaction_states": [_refused(each, error.code) for each in request.transactional_ids]
     }
 
 
 @api(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_shape)
-async def describe_transactions(request: Any, context: RequestContext) -> Shape:
+async def describe_transactions(
+    request: DescribeTransactionsRequest, context: RequestContext
+) -> Shape:
     """Describe transactional ids."""
     # In the order of the request; Kafka uses the order of a hash table.
     return {

@@ -14,7 +14,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -25,11 +25,15 @@ from minikafka.core.transactions.metadata import TransactionState
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ListTransactionsRequest
+
+
 _STATES = {state.text: state for state in TransactionState}
 
 
 @api(ApiKey.LIST_TRANSACTIONS, on_error=error_only)
-def list_transactions(request: Any, context: RequestContext) -> Shape:
+def list_transactions(request: ListTransactionsRequest, context: RequestContext) -> Shape:
     """Return the transactional ids that match the filters."""
     names = request.state_filters
     states = [_STATES[name] for name in names if name in _STATES] if names else None

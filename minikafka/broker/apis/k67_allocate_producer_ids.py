@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -19,13 +19,18 @@ from minikafka.core.metadata.controller_commands import AllocateProducerIds
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AllocateProducerIdsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(request: AllocateProducerIdsRequest, error: KafkaError, version: int) -> Shape:
     return {"error_code": error.code, "producer_id_start": -1, "producer_id_len": 0}
 
 
 @api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_shape)
-async def allocate_producer_ids(request: Any, context: RequestContext) -> Shape:
+async def allocate_producer_ids(
+    request: AllocateProducerIdsRequest, context: RequestContext
+) -> Shape:
     """Assign the next block of producer ids to a broker."""
     command = AllocateProducerIds(request.broker_id, request.broker_epoch)
     block = await context.broker.quorum.decide(

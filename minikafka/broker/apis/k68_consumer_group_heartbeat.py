@@ -17,7 +17,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_protocol,
@@ -38,9 +38,14 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ConsumerGroupHeartbeatRequest
+
 
 @api(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_and_message)
-def consumer_group_heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+def consumer_group_heartbeat(
+    request: ConsumerGroupHeartbeatRequest, context: RequestContext
+) -> Deferred[Shape]:
     """Let a member join, stay or leave."""
     check_protocol(context, "consumer")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
@@ -74,7 +79,9 @@ def _names(names: Sequence[str] | None) -> tuple[str, ...] | None:
     return None if names is None else tuple(names)
 
 
-def _owned(topics: Sequence[Any] | None) -> Partitions | None:
+def _owned(
+    topics: Sequence[ConsumerGroupHeartbeatRequest.TopicPartitions] | None,
+) -> Partitions | None:
     if topics is None:
         return None
     return partitions_of((topic.topic_id or ZERO_ID, topic.partitions) for topic in topics)

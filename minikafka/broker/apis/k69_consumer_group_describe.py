@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     assigned_topics,
@@ -28,12 +28,18 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest
+
+
 _CLASSIC_MEMBER = 0
 _CONSUMER_MEMBER = 1
 
 
 @api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_refused)
-def consumer_group_describe(request: Any, context: RequestContext) -> Shape:
+def consumer_group_describe(
+    request: ConsumerGroupDescribeRequest, context: RequestContext
+) -> Shape:
     """Return the state and the members of consumer groups."""
     check_protocol(context, "consumer")
     return describe_groups(

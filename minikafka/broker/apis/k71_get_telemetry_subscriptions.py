@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.telemetry_clients import identity
@@ -23,11 +23,17 @@ from minikafka.core.records.compressors import Codec
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import GetTelemetrySubscriptionsRequest
+
+
 _CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
 
 
 @api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_only)
-def get_telemetry_subscriptions(request: Any, context: RequestContext) -> Shape:
+def get_telemetry_subscriptions(
+    request: GetTelemetrySubscriptionsRequest, context: RequestContext
+) -> Shape:
     """Return the client's metrics subscription."""
     broker = context.broker
     telemetry = broker.telemetry

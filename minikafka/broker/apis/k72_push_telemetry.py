@@ -11,7 +11,7 @@ Versions
 from __future__ import annotations
 
 import uuid
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.telemetry_clients import identity
@@ -21,9 +21,12 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import PushTelemetryRequest
+
 
 @api(ApiKey.PUSH_TELEMETRY, on_error=error_only)
-def push_telemetry(request: Any, context: RequestContext) -> Shape:
+def push_telemetry(request: PushTelemetryRequest, context: RequestContext) -> Shape:
     """Keep the metrics of a client."""
     broker = context.broker
     telemetry = broker.telemetry

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -28,9 +28,14 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ListConfigResourcesRequest
+
 
 @api(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_only)
-def list_config_resources(request: Any, context: RequestContext) -> Shape:
+def list_config_resources(
+    request: ListConfigResourcesRequest, context: RequestContext
+) -> Shape:
     """Return the type and the name of each resource."""
     context.require(Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     wanted = request.resource_types if context.api_version else (CLIENT_METRICS_RESOURCE,)

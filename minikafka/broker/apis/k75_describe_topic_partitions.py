@@ -20,7 +20,7 @@ Not done
 from __future__ import annotations
 
 from collections.abc import Container
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import refused_topics, shown_operations
 from minikafka.broker.apis.registry import api
@@ -38,14 +38,21 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeTopicPartitionsRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: DescribeTopicPartitionsRequest, error: KafkaError, version: int
+) -> Shape:
     topics = [topic_shape(asked.name, None, error.code) for asked in request.topics]
     return {"topics": topics, "next_cursor": None}
 
 
 @api(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_shape)
-def describe_topic_partitions(request: Any, context: RequestContext) -> Shape:
+def describe_topic_partitions(
+    request: DescribeTopicPartitionsRequest, context: RequestContext
+) -> Shape:
     """Return the partitions of the requested topics, up to the limit."""
     image = context.broker.metadata.shown
     addresses = image.addresses(context.listener)
@@ -77,7 +84,7 @@ def describe_topic_partitions(request: Any, context: RequestContext) -> Shape:
     return {"topics": topics + hidden, "next_cursor": None}
 
 
-def _names(request: Any, image: MetadataImage) -> list[str]:
+def _names(request: DescribeTopicPartitionsRequest, image: MetadataImage) -> list[str]:
     """Return the requested topics in order, from the cursor on."""
     cursor = request.cursor
     named = {topic.name: None for topic in request.topics} or dict.fromkeys(image.topics)

@@ -12,7 +12,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_subscription,
@@ -31,9 +31,14 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ShareGroupHeartbeatRequest
+
 
 @api(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_and_message)
-def share_group_heartbeat(request: Any, context: RequestContext) -> Deferred[Shape]:
+def share_group_heartbeat(
+    request: ShareGroupHeartbeatRequest, context: RequestContext
+) -> Deferred[Shape]:
     """Let a member join, stay or leave."""
     check_enabled(context)
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)

@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import describe_groups, describe_refused
 from minikafka.broker.apis.registry import api
@@ -21,9 +21,12 @@ from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ShareGroupDescribeRequest
+
 
 @api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=describe_refused)
-def share_group_describe(request: Any, context: RequestContext) -> Shape:
+def share_group_describe(request: ShareGroupDescribeRequest, context: RequestContext) -> Shape:
     """Return the state and the members of share groups."""
     check_enabled(context)
     return describe_groups(request, context, GroupCoordinator.describe_share_group)

@@ -22,7 +22,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
@@ -53,9 +53,12 @@ from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ShareFetchRequest
+
 
 @api(ApiKey.SHARE_FETCH, on_error=error_only)
-async def share_fetch(request: Any, context: RequestContext) -> Shape:
+async def share_fetch(request: ShareFetchRequest, context: RequestContext) -> Shape:
     """Handle acknowledgements, then deliver records to a member."""
     check_enabled(context)
     check_member(request, context)
@@ -74,7 +77,7 @@ async def share_fetch(request: Any, context: RequestContext) -> Shape:
     return shape
 
 
-def _check_renewal(request: Any) -> None:
+def _check_renewal(request: ShareFetchRequest) -> None:
     """Raise KafkaError INVALID_REQUEST if a request that renews locks would also fetch."""
     limits = {
         "maxBytes": request.max_bytes,
@@ -87,13 +90,13 @@ def _check_renewal(request: Any) -> None:
         raise KafkaError(ErrorCode.INVALID_REQUEST, f"{wrong}if isRenewAck is true.")
 
 
-def _has_batches(request: Any) -> bool:
+def _has_batches(request: ShareFetchRequest) -> bool:
     return any(
         each.acknowledgement_batches for topic in request.topics for each in topic.partitions
     )
 
 
-async def _session(request: Any, context: RequestContext) -> ShareSession | None:
+async def _session(request: ShareFetchRequest, context: RequestContext) -> ShareSession | None:
     """Return the member's session, or None if the request ends it."""
     sessions = context.broker.shares.sessions
     key = session_key(request)
@@ -117,20 +120,20 @@ async def _session(request: Any, context: RequestContext) -> ShareSession | None
         raise
 
 
-def _places(topics: Iterable[Any]) -> Iterable[Place]:
+def _places(topics: Iterable[ShareFetchRequest.FetchTopic]) -> Iterable[Place]:
     for topic in topics:
         for each in topic.partitions:
             yield topic.topic_id or ZERO_ID, each.partition_index
 
 
-def _forgotten(topics: Iterable[Any]) -> Iterable[Place]:
+def _forgotten(topics: Iterable[ShareFetchRequest.ForgottenTopic]) -> Iterable[Place]:
     for topic in topics:
         for index in topic.partitions:
             yield topic.topic_id or ZERO_ID, index
 
 
 async def _fetch(
-    request: Any, context: RequestContext, session: ShareSession
+    request: ShareFetchRequest, context: RequestContext, session: ShareSession
 ) -> list[ShareFetchResult]:
     """Fetch all partitions in the session, each time from another first partition.
 
@@ -190,7 +193,7 @@ def _shape(
     found: Sequence[ShareFetchResult],
     errors: Mapping[Place, KafkaError | None],
     session: ShareSession | None,
-    request: Any,
+    request: ShareFetchRequest,
     context: RequestContext,
 ) -> Shape:
     epoch = request.share_session_epoch

@@ -14,7 +14,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
@@ -32,9 +32,12 @@ from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ShareAcknowledgeRequest
+
 
 @api(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_only)
-async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
+async def share_acknowledge(request: ShareAcknowledgeRequest, context: RequestContext) -> Shape:
     """Acknowledge records that a member holds."""
     check_enabled(context)
     check_member(request, context)
@@ -51,4 +54,4 @@ async def share_acknowledge(request: Any, context: RequestContext) -> Shape:
         (place[0], share_partition_shape(place, error, context))
         for place, error in errors.items()
     ]
-    return share_response(request.group_id, results, errors.items(), context)
+    return share_response(key.group_id, results, errors.items(), context)

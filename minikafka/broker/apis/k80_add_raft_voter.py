@@ -19,7 +19,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.context import RequestContext
@@ -33,9 +33,12 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape, optional, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AddRaftVoterRequest
+
 
 @api(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_and_message)
-async def add_raft_voter(request: Any, context: RequestContext) -> Shape:
+async def add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) -> Shape:
     """Make an observer a voter."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker

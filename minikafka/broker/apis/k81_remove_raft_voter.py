@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.context import RequestContext
@@ -25,9 +25,12 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import RemoveRaftVoterRequest
+
 
 @api(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_and_message)
-async def remove_raft_voter(request: Any, context: RequestContext) -> Shape:
+async def remove_raft_voter(request: RemoveRaftVoterRequest, context: RequestContext) -> Shape:
     """Remove a voter."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker

@@ -14,7 +14,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
@@ -26,9 +26,12 @@ from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import UpdateRaftVoterRequest
+
 
 @api(ApiKey.UPDATE_RAFT_VOTER, on_error=error_only)
-async def update_raft_voter(request: Any, context: RequestContext) -> Shape:
+async def update_raft_voter(request: UpdateRaftVoterRequest, context: RequestContext) -> Shape:
     """Store a voter's endpoints. The response has the leader, even after an error."""
     error = ErrorCode.NONE
     try:
@@ -48,7 +51,7 @@ async def update_raft_voter(request: Any, context: RequestContext) -> Shape:
     return {"error_code": error, "current_leader": current_leader}
 
 
-async def _update(request: Any, context: RequestContext) -> None:
+async def _update(request: UpdateRaftVoterRequest, context: RequestContext) -> None:
     broker = context.broker
     machine = broker.quorum.machine
     check_cluster(request, broker.cluster_id)

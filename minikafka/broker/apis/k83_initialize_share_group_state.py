@@ -10,7 +10,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
@@ -18,9 +18,14 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import InitializeShareGroupStateRequest
+
 
 @api(ApiKey.INITIALIZE_SHARE_GROUP_STATE, on_error=refusing({}))
-async def initialize_share_group_state(request: Any, context: RequestContext) -> Shape:
+async def initialize_share_group_state(
+    request: InitializeShareGroupStateRequest, context: RequestContext
+) -> Shape:
     """Create or reset the states of share-partitions."""
     return await answer_each(
         request,

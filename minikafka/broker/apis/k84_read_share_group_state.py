@@ -11,7 +11,7 @@ Versions
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
@@ -21,11 +21,17 @@ from minikafka.core.shares.share_state_records import StoredShare
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ReadShareGroupStateRequest
+
+
 _BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
 
 
 @api(ApiKey.READ_SHARE_GROUP_STATE, on_error=refusing(_BLANK))
-async def read_share_group_state(request: Any, context: RequestContext) -> Shape:
+async def read_share_group_state(
+    request: ReadShareGroupStateRequest, context: RequestContext
+) -> Shape:
     """Return the states of share-partitions to their leader."""
     return await answer_each(
         request,

@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
@@ -22,9 +22,14 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import WriteShareGroupStateRequest
+
 
 @api(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=refusing({}))
-async def write_share_group_state(request: Any, context: RequestContext) -> Shape:
+async def write_share_group_state(
+    request: WriteShareGroupStateRequest, context: RequestContext
+) -> Shape:
     """Store the states of share-partitions."""
     return await answer_each(
         request,
@@ -33,7 +38,7 @@ async def write_share_group_state(request: Any, context: RequestContext) -> Shap
     )
 
 
-def _command(key: ShareKey, asked: Any) -> WriteShare:
+def _command(key: ShareKey, asked: WriteShareGroupStateRequest.PartitionData) -> WriteShare:
     return WriteShare(
         key,
         asked.state_epoch,

@@ -13,7 +13,7 @@ Versions
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_state_requests import answer_each, refusing
@@ -22,13 +22,19 @@ from minikafka.core.shares.share_state_records import StoredShare
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ReadShareGroupStateSummaryRequest
+
+
 _BLANK = MappingProxyType(
     {"state_epoch": 0, "leader_epoch": 0, "start_offset": 0, "delivery_complete_count": -1}
 )
 
 
 @api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=refusing(_BLANK))
-async def read_share_group_state_summary(request: Any, context: RequestContext) -> Shape:
+async def read_share_group_state_summary(
+    request: ReadShareGroupStateSummaryRequest, context: RequestContext
+) -> Shape:
     """Return the start offsets of share-partitions."""
     return await answer_each(
         request,

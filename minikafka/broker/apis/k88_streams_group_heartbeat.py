@@ -17,7 +17,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_protocol,
@@ -53,14 +53,21 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import StreamsGroupHeartbeatRequest
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+
+def _error_shape(
+    request: StreamsGroupHeartbeatRequest, error: KafkaError, version: int
+) -> Shape:
     unchanged = ("active_tasks", "standby_tasks", "warmup_tasks", "partitions_by_user_endpoint")
     return {**error_and_message(request, error, version), **dict.fromkeys(unchanged)}
 
 
 @api(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_shape)
-async def streams_group_heartbeat(request: Any, context: RequestContext) -> Shape:
+async def streams_group_heartbeat(
+    request: StreamsGroupHeartbeatRequest, context: RequestContext
+) -> Shape:
     """Let a member join, stay or leave."""
     check_protocol(context, "streams")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
@@ -103,11 +110,15 @@ async def streams_group_heartbeat(request: Any, context: RequestContext) -> Shap
 # --- the request -------------------------------------------------------------------------
 
 
-def _pairs(items: Iterable[Any]) -> tuple[tuple[str, str], ...]:
+def _pairs(
+    items: Iterable[StreamsGroupHeartbeatRequest.KeyValue],
+) -> tuple[tuple[str, str], ...]:
     return tuple((each.key, each.value) for each in items)
 
 
-def _internal_topics(topics: Iterable[Any]) -> tuple[InternalTopic, ...]:
+def _internal_topics(
+    topics: Iterable[StreamsGroupHeartbeatRequest.TopicInfo],
+) -> tuple[InternalTopic, ...]:
     return tuple(
         InternalTopic(
             each.name, each.partitions, each.replication_factor, _pairs(each.topic_configs)
@@ -116,7 +127,7 @@ def _internal_topics(topics: Iterable[Any]) -> tuple[InternalTopic, ...]:
     )
 
 
-def _topology(given: Any) -> Topology:
+def _topology(given: StreamsGroupHeartbeatRequest.Topology) -> Topology:
     return Topology(
         given.epoch,
         tuple(
@@ -168,7 +179,7 @@ def _check_names(topology: Topology, context: RequestContext) -> None:
     check_subscription(context, names)
 
 
-def _owned(request: Any) -> TargetTasks | None:
+def _owned(request: StreamsGroupHeartbeatRequest) -> TargetTasks | None:
     given = request.active_tasks, request.standby_tasks, request.warmup_tasks
     if all(tasks is None for tasks in given):
         return None
@@ -180,7 +191,7 @@ def _owned(request: Any) -> TargetTasks | None:
         *(
             frozenset(
                 TaskId(each.subtopology_id, number)
-                for each in tasks
+                for each in tasks or ()
                 for number in each.partitions
             )
             for tasks in given
@@ -188,7 +199,9 @@ def _owned(request: Any) -> TargetTasks | None:
     )
 
 
-def _offsets(given: Sequence[Any] | None) -> dict[TaskId, int] | None:
+def _offsets(
+    given: Sequence[StreamsGroupHeartbeatRequest.TaskOffset] | None,
+) -> dict[TaskId, int] | None:
     if given is None:
         return None
     found: dict[TaskId, int] = {}

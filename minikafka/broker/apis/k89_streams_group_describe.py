@@ -13,7 +13,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.group_requests import check_description, check_protocol
 from minikafka.broker.apis.permissions import NOT_ASKED, refused_topics, shown_operations
@@ -39,16 +39,24 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import StreamsGroupDescribeRequest
+
+
 _NOT_REQUESTED = 0
 _NOT_STORED = 1
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(
+    request: StreamsGroupDescribeRequest, error: KafkaError, version: int
+) -> Shape:
     return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
 
 
 @api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_shape)
-def streams_group_describe(request: Any, context: RequestContext) -> Shape:
+def streams_group_describe(
+    request: StreamsGroupDescribeRequest, context: RequestContext
+) -> Shape:
     """Return the state, the topology and the members of streams groups."""
     check_protocol(context, "streams")
     wanted = optional(request, "include_topology_description", False)

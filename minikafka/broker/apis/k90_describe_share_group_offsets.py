@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api, error_fields
@@ -34,6 +34,10 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DescribeShareGroupOffsetsRequest
+
+
 _NO_STATE = ShareSummary(NO_OFFSET, 0, -1)
 # The values that Kafka returns if the leader of the partition does not answer.
 _NO_ANSWER = ShareSummary(0, 0, -1)
@@ -41,7 +45,9 @@ _LIST_OFFSETS_VERSION = 7
 _LATEST = -1
 
 
-def _error_shape(request: Any, error: KafkaError, version: int) -> Shape:
+def _error_shape(
+    request: DescribeShareGroupOffsetsRequest, error: KafkaError, version: int
+) -> Shape:
     return {"groups": [_refused(group.group_id, error) for group in request.groups]}
 
 
@@ -50,13 +56,17 @@ def _refused(group_id: str, error: KafkaError) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_shape)
-async def describe_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+async def describe_share_group_offsets(
+    request: DescribeShareGroupOffsetsRequest, context: RequestContext
+) -> Shape:
     """Return the start offsets of share groups."""
     check_enabled(context)
     return {"groups": [await _group(group, context) for group in request.groups]}
 
 
-async def _group(group: Any, context: RequestContext) -> Shape:
+async def _group(
+    group: DescribeShareGroupOffsetsRequest.Group, context: RequestContext
+) -> Shape:
     if not context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id):
         # Kafka sends no message here.
         return _refused(group.group_id, KafkaError(ErrorCode.GROUP_AUTHORIZATION_FAILED))
@@ -82,7 +92,9 @@ def _hidden(name: str, numbers: Iterable[int]) -> Shape:
     return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}
 
 
-def _asked(group: Any, context: RequestContext) -> Iterable[tuple[str, Iterable[int]]]:
+def _asked(
+    group: DescribeShareGroupOffsetsRequest.Group, context: RequestContext
+) -> Iterable[tuple[str, Iterable[int]]]:
     if group.topics is not None:
         return [(topic.topic_name, topic.partitions) for topic in group.topics]
     names = context.broker.image.topic_names

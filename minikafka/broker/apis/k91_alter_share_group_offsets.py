@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
@@ -24,12 +24,18 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import AlterShareGroupOffsetsRequest
+
+
 _UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
 @api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_and_message)
-async def alter_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+async def alter_share_group_offsets(
+    request: AlterShareGroupOffsetsRequest, context: RequestContext
+) -> Shape:
     """Reset a share group to other offsets."""
     check_enabled(context)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)

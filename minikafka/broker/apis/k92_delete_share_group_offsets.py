@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.permissions import refused_topics
@@ -24,6 +24,10 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import DeleteShareGroupOffsetsRequest
+
+
 _UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 _NOTHING = KafkaError(
@@ -32,7 +36,9 @@ _NOTHING = KafkaError(
 
 
 @api(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_and_message)
-async def delete_share_group_offsets(request: Any, context: RequestContext) -> Shape:
+async def delete_share_group_offsets(
+    request: DeleteShareGroupOffsetsRequest, context: RequestContext
+) -> Shape:
     """Delete a share group's state of topics."""
     check_enabled(context)
     context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)

@@ -13,7 +13,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_protocol
 from minikafka.broker.apis.permissions import check_permission
@@ -24,9 +24,14 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import StreamsGroupTopologyDescriptionUpdateRequest
+
 
 @api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_and_message)
-def streams_group_topology_description_update(request: Any, context: RequestContext) -> Shape:
+def streams_group_topology_description_update(
+    request: StreamsGroupTopologyDescriptionUpdateRequest, context: RequestContext
+) -> Shape:
     """Refuse the description of a topology."""
     check_protocol(context, "streams")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)

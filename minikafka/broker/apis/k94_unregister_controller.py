@@ -13,7 +13,7 @@ Not done
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster
 from minikafka.broker.apis.registry import api, error_and_message
@@ -23,9 +23,14 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import UnregisterControllerRequest
+
 
 @api(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_and_message)
-def unregister_controller(request: Any, context: RequestContext) -> Shape:
+def unregister_controller(
+    request: UnregisterControllerRequest, context: RequestContext
+) -> Shape:
     """Check that a controller can be unregistered."""
     require_cluster(context, Operation.ALTER)
     broker = context.broker

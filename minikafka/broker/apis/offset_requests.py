@@ -6,14 +6,20 @@ Counterpart: the Builders of OffsetCommitResponse and TxnOffsetCommitResponse. K
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import NO_LEADER_EPOCH, ProducerId, TopicPartition
+from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional, to_ms
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import OffsetCommitRequest, TxnOffsetCommitRequest
+
+    _CommitRequest: TypeAlias = OffsetCommitRequest | TxnOffsetCommitRequest
+    _Topic: TypeAlias = OffsetCommitRequest.Topic | TxnOffsetCommitRequest.Topic
 
 
 class OffsetsInRequest:
@@ -23,7 +29,7 @@ class OffsetsInRequest:
         wanted: the offsets of existing partitions; if the request names one twice, the last one.
     """
 
-    def __init__(self, request: Any, context: RequestContext) -> None:
+    def __init__(self, request: _CommitRequest, context: RequestContext) -> None:
         image = context.broker.image
         self._request = request
         self._codes: dict[object, ErrorCode] = {}
@@ -33,7 +39,7 @@ class OffsetsInRequest:
             name = optional(topic, "name", None)
             missing = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
             if name is None:
-                name = image.topic_names.get(topic.topic_id)
+                name = image.topic_names.get(topic.topic_id or ZERO_ID)
                 if name is None:
                     self._codes[topic.topic_id] = ErrorCode.UNKNOWN_TOPIC_ID
                     continue
@@ -97,18 +103,18 @@ class OffsetsInRequest:
         """Return a response with the errors that are known so far."""
         return _response(self._request, self._code)
 
-    def _code(self, topic: Any, index: int) -> ErrorCode:
+    def _code(self, topic: _Topic, index: int) -> ErrorCode:
         name = optional(topic, "name", None) or self._names.get(topic.topic_id)
         key = topic.topic_id if name is None else TopicPartition(name, index)
         return self._codes[key]
 
 
-def commit_refused(request: Any, error: KafkaError, version: int) -> Shape:
+def commit_refused(request: _CommitRequest, error: KafkaError, version: int) -> Shape:
     """Return a response with the same error for all partitions."""
     return _response(request, lambda topic, index: error.code)
 
 
-def _response(request: Any, code: Callable[[Any, int], ErrorCode]) -> Shape:
+def _response(request: _CommitRequest, code: Callable[[_Topic, int], ErrorCode]) -> Shape:
     return {
         "topics": [
             {

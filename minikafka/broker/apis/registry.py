@@ -24,12 +24,12 @@ ErrorShape: TypeAlias = Callable[[Any, KafkaError, int], Any]
 H = TypeVar("H", bound=Handler)
 
 
-def error_only(request: Any, error: KafkaError, version: int) -> Shape:
+def error_only(request: object, error: KafkaError, version: int) -> Shape:
     """Return a response with the error code."""
     return {"error_code": error.code}
 
 
-def error_and_message(request: Any, error: KafkaError, version: int) -> Shape:
+def error_and_message(request: object, error: KafkaError, version: int) -> Shape:
     """Return a response with the error code and the message."""
     return error_fields(error)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import asdict
 
@@ -22,6 +22,15 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.endpoints import NodeEndpoint
 from minikafka.core.wire.shapes import Shape, by_topic, optional
 
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import ShareAcknowledgeRequest, ShareFetchRequest
+
+    _ShareRequest: TypeAlias = ShareFetchRequest | ShareAcknowledgeRequest
+    _WireBatch: TypeAlias = (
+        ShareFetchRequest.AcknowledgementBatch | ShareAcknowledgeRequest.AcknowledgementBatch
+    )
+
+
 MEMBER_ID_MAX = 36
 _HINTED = (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.FENCED_LEADER_EPOCH)
 
@@ -38,7 +47,7 @@ def check_enabled(context: RequestContext) -> None:
         raise described(ErrorCode.UNSUPPORTED_VERSION)
 
 
-def check_member(request: Any, context: RequestContext) -> None:
+def check_member(request: _ShareRequest, context: RequestContext) -> None:
     """Raise KafkaError unless a request names a valid member of a group that the client may read."""
     if request.group_id is None:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid group id in the request.")
@@ -47,7 +56,7 @@ def check_member(request: Any, context: RequestContext) -> None:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid member id in the request.")
 
 
-def session_key(request: Any) -> SessionKey:
+def session_key(request: _ShareRequest) -> SessionKey:
     """Return the key of the session to which a request belongs."""
     return SessionKey(request.group_id or "", request.member_id or "")
 
@@ -56,7 +65,7 @@ def session_key(request: Any) -> SessionKey:
 
 
 def begin_acknowledging(
-    request: Any, context: RequestContext
+    request: _ShareRequest, context: RequestContext
 ) -> list[tuple[Place, Deferred[None]]]:
     """Start to acknowledge records; each partition succeeds or fails on its own.
 
@@ -97,7 +106,7 @@ async def acknowledged(
 def _asked(
     key: SessionKey,
     place: Place,
-    batches: Sequence[Any],
+    batches: Sequence[_WireBatch],
     types_max: int,
     context: RequestContext,
 ) -> Deferred[None]:
@@ -126,7 +135,7 @@ def _asked(
     return answer
 
 
-def _check_batches(batches: Iterable[Any], types_max: int) -> None:
+def _check_batches(batches: Iterable[_WireBatch], types_max: int) -> None:
     """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
     for each in batches:

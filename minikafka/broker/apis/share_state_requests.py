@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from types import MappingProxyType
-from typing import Any, TypeVar
+from typing import Protocol, TypeVar
+from uuid import UUID
 
 from minikafka.broker.apis.registry import ErrorShape, error_fields
 from minikafka.broker.context import RequestContext
@@ -18,8 +19,33 @@ from minikafka.core.shares.share_coordinator import ShareCoordinator
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, by_topic, partition_results
 
+
+class _Partition(Protocol):
+    partition: int
+
+
 T = TypeVar("T")
-Asked = Callable[[ShareCoordinator, ShareKey, Any, Moment], Decision[T]]
+P = TypeVar("P", bound=_Partition)
+P_co = TypeVar("P_co", bound=_Partition, covariant=True)
+
+
+class _Topic(Protocol[P_co]):
+    topic_id: UUID | None
+
+    @property
+    def partitions(self) -> Sequence[P_co]: ...
+
+
+class _StateRequest(Protocol[P_co]):
+    """A request to the share coordinator; its APIs differ only in the fields of a partition."""
+
+    group_id: str
+
+    @property
+    def topics(self) -> Sequence[_Topic[P_co]]: ...
+
+
+Decide = Callable[[ShareCoordinator, ShareKey, P, Moment], Decision[T]]
 """Calls the coordinator for one share-partition, with its part of the request."""
 
 
@@ -30,7 +56,7 @@ def refusing(blank: Shape) -> ErrorShape:
         blank: the other fields that this API requires, with their defaults.
     """
 
-    def refuse(request: Any, error: KafkaError, version: int) -> Shape:
+    def refuse(request: _StateRequest[_Partition], error: KafkaError, version: int) -> Shape:
         results = partition_results(
             request.topics,
             lambda _, each: _result(each.partition, error, blank),
@@ -46,9 +72,9 @@ def _result(partition: int, error: KafkaError | None, fields: Shape) -> Shape:
 
 
 async def answer_each(
-    request: Any,
+    request: _StateRequest[P],
     context: RequestContext,
-    ask: Asked[T],
+    ask: Decide[P, T],
     shape: Callable[[T], Shape] = lambda _: {},
     blank: Shape = MappingProxyType({}),
 ) -> Shape:
@@ -76,7 +102,7 @@ async def answer_each(
 
 
 def _asked(
-    group_id: str, topic: Any, each: Any, context: RequestContext, ask: Asked[T]
+    group_id: str, topic: _Topic[P], each: P, context: RequestContext, ask: Decide[P, T]
 ) -> Deferred[T]:
     key = ShareKey(group_id, topic.topic_id or ZERO_ID, each.partition)
     try:

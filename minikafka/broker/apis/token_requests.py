@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
@@ -14,6 +14,15 @@ from minikafka.core.metadata.delegation_tokens import token_hmac
 from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.core.wire.request_types import (
+        ExpireDelegationTokenRequest,
+        RenewDelegationTokenRequest,
+    )
+
+    _ExpiryRequest: TypeAlias = RenewDelegationTokenRequest | ExpireDelegationTokenRequest
+
 
 _NO_TIME = -1
 _OF_BROKER = (
@@ -70,14 +79,14 @@ def token_shape(token_id: str, token: DelegationToken, context: RequestContext) 
     }
 
 
-def expiry_refused(request: Any, error: KafkaError, version: int) -> Shape:
+def expiry_refused(request: object, error: KafkaError, version: int) -> Shape:
     """Return the response to a failed request to renew or expire a token."""
     return {"error_code": error.code, "expiry_timestamp": error_time(error)}
 
 
 async def change_expiry(
     key: ApiKey,
-    request: Any,
+    request: _ExpiryRequest,
     context: RequestContext,
     change: Callable[..., Decision[int]],
     period_ms: int,

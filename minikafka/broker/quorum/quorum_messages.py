@@ -7,7 +7,7 @@ org.apache.kafka.raft.RaftUtil.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
@@ -18,6 +18,20 @@ from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
 from minikafka.core.wire.shapes import Shape, build_request, optional
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.core.wire import request_types as wire
+
+    _ClusterRequest: TypeAlias = (
+        wire.VoteRequest
+        | wire.BeginQuorumEpochRequest
+        | wire.EndQuorumEpochRequest
+        | wire.FetchSnapshotRequest
+        | wire.AddRaftVoterRequest
+        | wire.RemoveRaftVoterRequest
+        | wire.UpdateRaftVoterRequest
+    )
+
 
 VOTE_VERSION = 2
 BEGIN_EPOCH_VERSION = 1
@@ -43,7 +57,7 @@ def vote_request(cluster_id: str, voter: Voter, request: VoteRequest) -> Any:
     return build_request(ApiKey.VOTE, VOTE_VERSION, shape)
 
 
-def vote_asked(partition: Any) -> VoteRequest:
+def vote_asked(partition: wire.VoteRequest.PartitionData) -> VoteRequest:
     """Return the content of a Vote request of any version."""
     epoch = partition.last_offset_epoch if partition.last_offset else -1
     return VoteRequest(
@@ -169,7 +183,7 @@ def _raise_error(answered: Any) -> None:
         raise KafkaError(ErrorCode(int(answered.error_code.value)))
 
 
-def check_cluster(request: Any, cluster_id: str) -> None:
+def check_cluster(request: _ClusterRequest, cluster_id: str) -> None:
     """Raise KafkaError INCONSISTENT_CLUSTER_ID if the request names another cluster."""
     if request.cluster_id not in (None, cluster_id):
         raise KafkaError(
@@ -177,7 +191,11 @@ def check_cluster(request: Any, cluster_id: str) -> None:
         )
 
 
-def is_meant_for(request: Any, partition: Any, machine: EpochKeeper) -> bool:
+def is_meant_for(
+    request: wire.VoteRequest | wire.BeginQuorumEpochRequest,
+    partition: wire.VoteRequest.PartitionData | wire.BeginQuorumEpochRequest.PartitionData,
+    machine: EpochKeeper,
+) -> bool:
     """Return True if a request names this voter and its disk, or no voter (KIP-853)."""
     voter_id = optional(request, "voter_id", NO_LEADER)
     directory_id = optional(partition, "voter_directory_id", None) or ZERO_ID

@@ -1,0 +1,25 @@
+"""The generated types of requests agree with the decoder's schemas."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import minikafka.broker
+from tools.gen_request_types import STUB, render_stub
+
+
+def test_request_types_are_up_to_date() -> None:
+    assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
+
+
+def test_handlers_pass_only_version_dependent_fields_to_optional() -> None:
+    """mypy cannot check these names, and a misspelled one would always yield the default."""
+    version_dependent = set(re.findall(r"(\w+): .*# versions", STUB.read_text("utf-8")))
+    names = {
+        name
+        for path in Path(minikafka.broker.__file__).parent.rglob("*.py")
+        for name in re.findall(r'\boptional\(\s*\w+,\s*"(\w+)"', path.read_text("utf-8"))
+    }
+    # AlterConfigs lacks this field, and shares its code with IncrementalAlterConfigs.
+    assert names - version_dependent == {"config_operation"}
