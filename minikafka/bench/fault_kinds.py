@@ -11,7 +11,7 @@ from msgspec import defstruct, structs
 from minikafka.bench.experiment import ClusterPlan, FaultStep
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import config_text
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 from minikafka.faults import Fault, Reassign, SetLink, cluster_faults
 
 _CALLS = {
@@ -51,7 +51,7 @@ class SetConfig(Fault, frozen=True):
     def __str__(self) -> str:
         owner = f"broker {self.broker}" if self.topic is None else f"the topic {self.topic}"
         values = (f"{name}={config_text(value)}" for name, value in self.config.items())
-        return f"{owner} got {listed(values)}"
+        return f"{owner} got {format_list(values)}"
 
 
 class _LinkByCommand(SetLink, frozen=True):

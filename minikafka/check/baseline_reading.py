@@ -28,7 +28,7 @@ from minikafka.check.result_fields import (
     last_results,
 )
 from minikafka.check.results import COMMAND, LOGS, NO_SCHEMA, RECEIVER, AppResult, is_own_topic
-from minikafka.core.base.words import counted, listed
+from minikafka.core.base.words import format_count, format_list
 
 AGREEMENT = 0.8
 """The runs without faults must agree on this fraction of the records that have results.
@@ -153,7 +153,7 @@ def _refuse_errors(options: CheckOptions, baseline: Baseline, run: ObservedRun) 
     has_results = not baseline.is_log and any(e.place in baseline.places for e in run.results)
     # A program may reject some records on purpose, so both rules need half of the input.
     if dead and not has_results and 2 * len(dead) >= len(run.inputs):
-        topics = listed(dict.fromkeys(each.place for each in dead))
+        topics = format_list(dict.fromkeys(each.place for each in dead))
         fix = error_fix(run.output) if run.errors else f"if it cannot read them, {OWN_INPUT}"
         raise CheckImpossible(
             f"without faults, the application wrote only dead letters, to {topics}: {fix}; "
@@ -162,8 +162,8 @@ def _refuse_errors(options: CheckOptions, baseline: Baseline, run: ObservedRun) 
         )
     if not has_results and run.inputs and 2 * run.errors >= len(run.inputs):
         raise CheckImpossible(
-            f"without faults, the application printed {counted(run.errors, 'error')} for "
-            f"{counted(len(run.inputs), 'record')}: {error_fix(run.output)}",
+            f"without faults, the application printed {format_count(run.errors, 'error')} for "
+            f"{format_count(len(run.inputs), 'record')}: {error_fix(run.output)}",
             run.output,
         )
 
@@ -196,13 +196,13 @@ def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) ->
     is_named = bool(options.results or options.output)
     if run.sinks and not is_named:
         return (
-            f"the program writes to no topic, but it uses {listed(run.sinks)}: add --results with "
+            f"the program writes to no topic, but it uses {format_list(run.sinks)}: add --results with "
             "a command that prints the stored results, or --results stdout if its lines are the results"
         )
     if ends and not options.program:
         why = f"it ended: {ends[0]}; {error_fix([*run.output, ends[0]])}"
     elif baseline.topics and not any(step.kind == "received" for step in run.steps):
-        why = f"it received no record of {listed(baseline.topics)}; name the topic that it reads with --topic"
+        why = f"it received no record of {format_list(baseline.topics)}; name the topic that it reads with --topic"
     elif baseline.compare == "ids" and options.compare:
         why = (
             "no result contains the id of an input record; use --compare all or --compare last"
@@ -223,7 +223,7 @@ def _why_nothing(options: CheckOptions, baseline: Baseline, run: ObservedRun) ->
 def _what_was_seen(options: CheckOptions, run: ObservedRun) -> str:
     """Return what an application without results did instead, and the option that fits that."""
     if run.errors:
-        return f", and printed {counted(run.errors, 'error')}; {error_fix(run.output)}"
+        return f", and printed {format_count(run.errors, 'error')}; {error_fix(run.output)}"
     if run.unreached is not None and options.program:
         return (
             f", and had not committed {run.unreached} when the wait ended; if it writes its "
@@ -490,7 +490,7 @@ def _disagreement(baseline: Baseline, runs: Sequence[ObservedRun]) -> CheckImpos
     first, *later = (len(baseline.relevant(run.results)) for run in runs)
     if later and not min(later):
         return SharedState(
-            f"the runs share state: the first run without faults has {counted(first, 'result')}, "
+            f"the runs share state: the first run without faults has {format_count(first, 'result')}, "
             f"and the next one has none; {SHARED_STATE}",
             runs[-1].output,
         )
@@ -506,31 +506,29 @@ def _disagreement(baseline: Baseline, runs: Sequence[ObservedRun]) -> CheckImpos
 
 def _where(places: Sequence[str]) -> str:
     topics = [place for place in places if " " not in place]
-    words = [f"the topic{'s' * (len(topics) > 1)} {listed(topics)}"] if topics else []
-    return listed([*words, *(place for place in places if " " in place)])
+    words = [f"the topic{'s' * (len(topics) > 1)} {format_list(topics)}"] if topics else []
+    return format_list([*words, *(place for place in places if " " in place)])
 
 
 def _basis(baseline: Baseline, runs: Sequence[ObservedRun], ignored: set[str]) -> str:
     records = len(runs[0].inputs)
     where = _where(baseline.places)
-    results = counted(len(baseline.results), "result")
+    results = format_count(len(baseline.results), "result")
     assigned = sum(map(_has_result, baseline.counts.values()))
     is_assigned = all(baseline.names(each) for each in baseline.results)
     if baseline.compare == "ids" or (assigned and is_assigned):
         verb = "has" if assigned == 1 else "have"
-        text = f"{assigned} of {counted(records, 'record')} {verb} a result in {where}"
+        text = f"{assigned} of {format_count(records, 'record')} {verb} a result in {where}"
     elif records:
-        text = f"{counted(records, 'record')} gave {results} in {where}"
+        text = f"{format_count(records, 'record')} gave {results} in {where}"
     else:
         text = f"the program wrote {results} to {where}"
     if baseline.sums:
-        text += (
-            f"; the check also compares {counted(len(baseline.sums), 'total')} without an id"
-        )
+        text += f"; the check also compares {format_count(len(baseline.sums), 'total')} without an id"
     elif baseline.compare == "all":
         text += "; all results are compared"
     elif baseline.compare == "last":
-        keys = counted(len(last_results(baseline.results)), "key")
+        keys = format_count(len(last_results(baseline.results)), "key")
         text += f"; the last result of each of {keys} is compared"
     if ignored and baseline.compare != "ids":
         text += f", without {field_list(ignored)}"
@@ -549,23 +547,23 @@ def _remarks(
             )
     dead = baseline.dead_letters(run.results)
     if dead:
-        topics = listed(dict.fromkeys(each.place for each in dead))
-        yield f"without faults, the application wrote {counted(len(dead), 'dead letter')} to {topics}"
+        topics = format_list(dict.fromkeys(each.place for each in dead))
+        yield f"without faults, the application wrote {format_count(len(dead), 'dead letter')} to {topics}"
     known = (*candidates, *options.dead_letters, *run.usage.fetched)
     if others := [each.place for each in _records_written(run) if each.place not in known]:
         yield (
-            f"the application also wrote to {listed(dict.fromkeys(others))}, which is not judged; "
+            f"the application also wrote to {format_list(dict.fromkeys(others))}, which is not judged; "
             "to judge it, add --output [other-topic]"
         )
     old = {each.value for each in (*run.before, *baseline.sums)}
     judged = (e for e in run.results if e.place in baseline.places and e.value not in old)
     nameless = sum(not baseline.names(e) and (e.place, e.key) not in summed for e in judged)
     if nameless and baseline.compare == "ids" and not baseline.is_log:
-        yield f"the check ignores {counted(nameless, 'result')} without an id; add --compare all [no-id]"
+        yield f"the check ignores {format_count(nameless, 'result')} without an id; add --compare all [no-id]"
     without = sum(not _has_result(each) for each in baseline.counts.values()) - len(dead)
     if without > 0:
         yield (
-            f"{without} of {counted(len(run.inputs), 'record')} had no result even without faults, "
+            f"{without} of {format_count(len(run.inputs), 'record')} had no result even without faults, "
             "and are not judged; if that is no filter, the application loses them [no-result]"
         )
     if baseline.is_log and options.results is None:

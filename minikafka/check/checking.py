@@ -15,7 +15,7 @@ from minikafka.check.verdict import ApplicationFailed, Drive, Progress, Verdict
 from minikafka.check.verdict_files import write_files
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.placeholders import argument_remarks
+from minikafka.core.base.placeholders import placeholder_warnings
 
 
 class CheckInterrupted(KeyboardInterrupt):
@@ -126,7 +126,7 @@ def verdict_for(
     """
     began_s = time.monotonic()  # noqa: TID251 - the user's waiting time
     progress = progress or Progress()
-    remarks = list(argument_remarks(options.program))
+    remarks = list(placeholder_warnings(options.program))
     check: ProgramCheck | ApplicationCheck
     if options.program:
         from minikafka.check.program_check import ProgramCheck

@@ -9,7 +9,7 @@ from msgspec import Struct, to_builtins
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.core.base.words import counted, listed
+from minikafka.core.base.words import format_count, format_list
 
 _WORDS = {
     "lost": "lost",
@@ -110,7 +110,9 @@ class Finding(Struct, frozen=True):
     @property
     def title(self) -> str:
         """For example `Lost: order-17 (a refused result and a rebalance)`."""
-        origin = listed(self.faults) if self.faults else self.episode or f"seed {self.seed}"
+        origin = (
+            format_list(self.faults) if self.faults else self.episode or f"seed {self.seed}"
+        )
         return f"{_WORDS[self.anomaly].capitalize()}: {self.record} ({origin})"
 
     def as_dict(self) -> dict[str, Any]:
@@ -159,9 +161,11 @@ def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -
         same = [each for each in findings if each.anomaly == anomaly]
         if same:
             noun = "result" if anomaly == "different" else "record"
-            records = counted(sum(each.records for each in same), noun)
+            records = format_count(sum(each.records for each in same), noun)
             count = len({label for finding in same for label in finding.labels})
-            parts.append(f"{records} {word}" + (f" in {counted(count, unit)}" if unit else ""))
+            parts.append(
+                f"{records} {word}" + (f" in {format_count(count, unit)}" if unit else "")
+            )
     return ", ".join(parts)
 
 
@@ -177,6 +181,6 @@ def finding_advice(finding: Finding, again: str) -> Iterator[tuple[str, str]]:
     for number, cure in enumerate(finding.cures):
         yield "  or" if number else "Cure", cure
     if finding.tried is not None:
-        runs = counted(finding.tried.runs, "run")
+        runs = format_count(finding.tried.runs, "run")
         yield "Tried", f"with {finding.tried.settings}, it did not happen in {runs}"
     yield "Again", again

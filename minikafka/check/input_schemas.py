@@ -11,7 +11,7 @@ from minikafka.check.check_impossible import CheckImpossible, refusing_invalid_i
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.harness.input_sources import with_topic
+from minikafka.harness.input_sources import split_topic_prefix
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import (
     HEADER_BYTES,
@@ -40,7 +40,9 @@ async def encoded_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
     if not options.schema:
         return plain
     with refusing_invalid_input():
-        given = dict(with_topic(text, plain.topics, "--schema") for text in options.schema)
+        given = dict(
+            split_topic_prefix(text, plain.topics, "--schema") for text in options.schema
+        )
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}

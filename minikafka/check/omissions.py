@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from minikafka.check.baseline import Baseline
 from minikafka.check.result_fields import fields_of, fields_with_times
 from minikafka.check.results import AppResult
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 FIELDS_MAX = 40
 """A remark counts the fields beyond this number, since each element of an array is a field."""
@@ -71,4 +71,4 @@ def field_list(names: Iterable[str]) -> str:
     """
     words = [f"column {name}" if name.isdecimal() else name for name in sorted(names)]
     more = [f"{len(words) - FIELDS_MAX} more fields"] if len(words) > FIELDS_MAX else []
-    return listed([*words[:FIELDS_MAX], *more])
+    return format_list([*words[:FIELDS_MAX], *more])

@@ -11,7 +11,7 @@ from functools import lru_cache
 from typing import Any
 
 from minikafka.check.results import RECEIVER, AppResult
-from minikafka.harness.story import clipped
+from minikafka.harness.story import clip_text
 
 KEY = "key"
 """The field with the key of a record, or with the method and the path of a request."""
@@ -155,4 +155,4 @@ def _numbers(result: AppResult, ignored: Collection[str]) -> tuple[object, list[
 def shown(result: AppResult) -> str:
     """Return a result in one short line."""
     text = result.value if result.key is None else f"{result.key}: {result.value}"
-    return clipped(" ".join(text.split()), _SHOWN_MAX)
+    return clip_text(" ".join(text.split()), _SHOWN_MAX)

@@ -10,7 +10,7 @@ from msgspec import structs
 
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
-from minikafka.core.base.words import counted, listed
+from minikafka.core.base.words import format_count, format_list
 
 Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
 """Runs a coroutine in an event loop of its own, and returns its result."""
@@ -99,7 +99,7 @@ class Verdict:
     def summary(self) -> str:
         """For example `24 runs in 20 s: 3 records lost in 2 runs`."""
         unit = "episode" if len(self.episodes) > self.runs else "run"
-        total = counted(max(self.runs, len(self.episodes)), unit)
+        total = format_count(max(self.runs, len(self.episodes)), unit)
         found = findings_summary(self.findings, unit=unit)
         if self.interrupted:
             return f"Interrupted after {total}: {found or 'no finding so far'}"
@@ -120,12 +120,12 @@ class Verdict:
         moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
         faults = [name for name in self.covered if not name.startswith(kill)]
         if moments:
-            faults.insert(0, kill + listed(moments))
+            faults.insert(0, kill + format_list(moments))
         text = f"Covered: {'; '.join(faults) or 'no fault'}"
         reasons: dict[str, list[str]] = {}
         for name, why in self.not_covered.items():
             reasons.setdefault(why, []).append(name)
-        missing = [f"{listed(names)} ({why})" for why, names in reasons.items()]
+        missing = [f"{format_list(names)} ({why})" for why, names in reasons.items()]
         return f"{text}. Not covered: {'; '.join(missing)}" if missing else text
 
     def again(self, finding: Finding) -> str:

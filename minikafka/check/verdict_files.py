@@ -12,9 +12,17 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding, finding_advice
 from minikafka.check.verdict import Verdict
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 from minikafka.harness.axes import number_text, time_axis
-from minikafka.harness.page import Markup, document, drawings, element, joined, table, xml_text
+from minikafka.harness.page import (
+    Markup,
+    document,
+    element,
+    join_markup,
+    responsive_svg,
+    table,
+    xml_text,
+)
 
 _LANES = {
     "input": ("stored", "answered", "aborted"),
@@ -121,7 +129,7 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
     rows = [
         (
             element("a", "", finding.rule, href=f"#finding-{number}"),
-            listed(finding.faults) if finding.faults else f"seed {finding.seed}",
+            format_list(finding.faults) if finding.faults else f"seed {finding.seed}",
             ("fails" if finding in verdict.findings else "accepted")
             + ("" if finding.is_avoidable else ", unavoidable"),
             str(finding.records),
@@ -154,7 +162,9 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
             for n, f in enumerate(found, 1)
             if label in f.labels
         ]
-        runs.append((label, "; ".join(faults), joined(links) or element("span", "dim", "none")))
+        runs.append(
+            (label, "; ".join(faults), join_markup(links) or element("span", "dim", "none"))
+        )
     yield element("h2", "", "Episodes" if verdict.episodes else "Runs")
     columns = ("episode" if verdict.episodes else "seed", "faults", "findings")
     yield element("div", "panel runs", table(columns, runs, 0, 1, 2))
@@ -171,7 +181,7 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
             caption += f" Dots are steps of {finding.record}."
         if finding.fatal_s is not None:
             caption += " The ring marks the step after which the outcome was final."
-        yield drawings(caption, _WIDTH, partial(_picture, finding))
+        yield responsive_svg(caption, _WIDTH, partial(_picture, finding))
         yield element("p", "dim", caption)
     yield element("pre", "", "\n".join(finding.story))
     for label, text in finding_advice(finding, verdict.again(finding)):
@@ -227,4 +237,4 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
         anchor = {"x": x - 3, "text_anchor": "end"} if is_left else {"x": x + 3}
         shapes.append(element("line", "onset", x1=x, x2=x, y1=y, y2=bottom))
         shapes.append(element("text", "named", word, y=y, **anchor))
-    return joined(shapes), bottom + 24
+    return join_markup(shapes), bottom + 24

@@ -40,7 +40,7 @@ from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_listeners import (
     client_listeners,
     controller_listener,
-    secured_link,
+    secured_controller_listener,
 )
 from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.errors import QuorumDataLost
@@ -148,7 +148,7 @@ def _listeners(typed: BrokerArguments, config: Mapping[str, str]) -> tuple[Clien
     # A dedicated controller of Kafka has no listener for clients.
     port = 0 if "listeners" in config else PORT
     address = parse_address("--listen", typed.listen or f"{HOST}:{port}")
-    link = secured_link(config, address[0])
+    link = secured_controller_listener(config, address[0])
     if link is not None and "listeners" in config and not found and typed.security is None:
         # The listener that it gets here must not be a way around its TLS and SASL.
         found = (link,)

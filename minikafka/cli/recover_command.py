@@ -12,7 +12,7 @@ from minikafka.cli.failures import failures_of
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import counted, printable
+from minikafka.core.base.words import format_count, printable
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.log.damage.own_files import is_own_file
 from minikafka.core.log.set_aside import set_aside_ms
@@ -43,11 +43,11 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
                 print_lines(() if only_list else map(FORMATS["json"], records))
             if count:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
-                what = f"{counted(count, 'record')} at the offsets {first} to {last}"
+                what = f"{format_count(count, 'record')} at the offsets {first} to {last}"
                 line = f"{place}: {what}, set aside at {time} in {path}"
                 print(printable(line), file=listing)
             if unread:
-                line = f"{place}: skipped {counted(unread, 'damaged byte')} in {path}"
+                line = f"{place}: skipped {format_count(unread, 'damaged byte')} in {path}"
                 print(printable(line), file=listing)
             total += count + unread
     if not total:

@@ -67,10 +67,10 @@ class SecurityPlan:
         if brokers.is_simulated:
             listeners = _without_tls(listeners)
         elif transport == "tcp" and "controller.listener.names" in given:
-            from minikafka.core.base.config_listeners import secured_link
+            from minikafka.core.base.config_listeners import secured_controller_listener
 
             first = brokers.configs[listeners.first_id]
-            link = secured_link(first.explicit, listeners.first[0].host)
+            link = secured_controller_listener(first.explicit, listeners.first[0].host)
         brokers.listeners = listeners
         is_plain = link is None and all(
             each.protocol == "PLAINTEXT" for each in listeners.first

@@ -31,7 +31,7 @@ from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, addre
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_authorizer import authorizer_config
-from minikafka.core.base.config_listeners import secured_link
+from minikafka.core.base.config_listeners import secured_controller_listener
 from minikafka.core.base.config_unused import concerns_security
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID, short_id
@@ -134,7 +134,7 @@ class StandaloneSecurity:
         self.warnings: list[str] = []
         self._certificates: SharedCertificates | None = None
         bound, advertised = _broker_address(options)
-        link = secured_link(options.config, bound[0])
+        link = secured_controller_listener(options.config, bound[0])
         is_open = [each.protocol == "PLAINTEXT" for each in options.listeners] or [True]
         if link is None and all(is_open) and options.users:
             raise ConfigError(

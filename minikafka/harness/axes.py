@@ -29,11 +29,13 @@ class Axis:
 def round_step(least: float) -> float:
     """Return the smallest number of 1, 2, 5, 10, 20 and so on that is at least `least`."""
     power = 10.0 ** math.floor(math.log10(least))
-    return next(power * each for each in (1, 2, 5, 10) if power * each >= least * (1 - 1e-9))
+    return next(
+        power * factor for factor in (1, 2, 5, 10) if power * factor >= least * (1 - 1e-9)
+    )
 
 
 def _ticks(high: float, step: float) -> tuple[float, ...]:
-    return tuple(round(each * step, 9) for each in range(int(high / step + 1e-9) + 1))
+    return tuple(round(index * step, 9) for index in range(int(high / step + 1e-9) + 1))
 
 
 def linear_axis(most: float, steps_max: int = 4, step_min: float = 1.0) -> Axis:
@@ -48,7 +50,7 @@ def time_axis(end_s: float, steps_max: int) -> Axis:
     end_s = max(end_s, 1.0)
     step = round_step(end_s / steps_max)
     if step > _LONG_STEPS_S[0]:
-        step = next((each for each in _LONG_STEPS_S if each >= end_s / steps_max), step)
+        step = next((step_s for step_s in _LONG_STEPS_S if step_s >= end_s / steps_max), step)
     return Axis(0.0, end_s, _ticks(end_s, step))
 
 

@@ -116,16 +116,16 @@ class ChildProcess(asyncio.SubprocessProtocol):
         if self._rests.get(fd):
             self.pipe_data_received(fd, b"\n")
         self._rests.pop(fd, None)
-        self._note_end()
+        self._finish_if_exited_and_drained()
 
     def process_exited(self) -> None:
         """Keep the end of the file."""
         with self._file as file:
             file.seek(max(0, file.seek(0, os.SEEK_END) - _TAIL_BYTES))
             self.tail = file.read().decode(errors="replace").strip()
-        self._note_end()
+        self._finish_if_exited_and_drained()
 
-    def _note_end(self) -> None:
+    def _finish_if_exited_and_drained(self) -> None:
         if self._file.closed and not self._rests:
             self._ended.set()
             self.abandon()

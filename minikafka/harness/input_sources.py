@@ -55,7 +55,9 @@ def record_name(topic: str, number: int) -> str:
     return f"{prefix if prefix and prefix != topic else 'record'}-{number}"
 
 
-def with_topic(text: str, topics: Mapping[str, int], option: str) -> tuple[str | None, str]:
+def split_topic_prefix(
+    text: str, topics: Mapping[str, int], option: str
+) -> tuple[str | None, str]:
     """Split `[TOPIC=]REST`. With `--topic`, other text before `=` belongs to a template."""
     match = re.match(rf"({TOPIC})=(.*)", text, re.DOTALL)
     if match is None:
@@ -85,7 +87,7 @@ def read_sources(
     Raises:
         InvalidInput: the file cannot be read, is damaged, has no records, or lacks its `@`.
     """
-    topic, rest = with_topic(text, topics, "--input")
+    topic, rest = split_topic_prefix(text, topics, "--input")
     path = Path(folder, os.path.expanduser(rest.removeprefix("@").strip()))
     if not rest.startswith("@"):
         fixed = f"{text.removesuffix(rest)}@{rest}"
@@ -109,10 +111,10 @@ def read_sources(
             "send it with `minikafka produce --format json`",
             path,
         )
-    return list(_by_topic(topic, lines[:records_max], topics))
+    return list(_group_by_topic(topic, lines[:records_max], topics))
 
 
-def _by_topic(
+def _group_by_topic(
     topic: str | None, lines: Sequence[str | InputRecord], topics: Mapping[str, int]
 ) -> Iterator[InputSource]:
     """Yield the lines of a file by topic. Consumed records keep their topic if it may be read."""
@@ -145,12 +147,12 @@ class RecordMaker:
 
     def of_template(self, topic: str, template: str) -> InputRecord:
         """Return the next record of a template."""
-        return self._record(topic, template, is_template=True)
+        return self._build_record(topic, template, is_template=True)
 
     def of_line(self, topic: str, line: str | InputRecord) -> InputRecord:
         """Return the record of a line of a file."""
         if isinstance(line, str):
-            return self._record(topic, line, is_template=False)
+            return self._build_record(topic, line, is_template=False)
         self._counts[topic] += 1
         name = record_name(topic, self._counts.total())
         if line.partition >= 0:
@@ -161,19 +163,19 @@ class RecordMaker:
             partition = self._counts[topic] % self._topics[topic]
         return replace(line, name=name, topic=topic, partition=partition)
 
-    def _record(self, topic: str, text: str, *, is_template: bool) -> InputRecord:
+    def _build_record(self, topic: str, text: str, *, is_template: bool) -> InputRecord:
         self._counts[topic] += 1
         number = self._counts.total()
         partitions = self._topics[topic]
         name = record_name(topic, number)
 
-        def fill(template: str) -> bytes:
+        def fill_template(template: str) -> bytes:
             return from_template(template.encode(errors="surrogateescape"), number, name)
 
-        key = fill(self._key) or None
+        key = fill_template(self._key) or None
         partition = self._counts[topic] % partitions
         if key is not None and "{id}" not in self._key:
             partition = partition_for_key(key, partitions)
-        headers = tuple((header, fill(value)) for header, value in self._headers)
-        value = fill(text) if is_template else text.encode()
+        headers = tuple((header, fill_template(value)) for header, value in self._headers)
+        value = fill_template(text) if is_template else text.encode()
         return InputRecord(name, topic, partition, key, value, headers)

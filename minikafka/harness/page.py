@@ -66,16 +66,16 @@ class Markup(str):
 
 def xml_text(text: str) -> str:
     """Spell out the characters that XML forbids, and those that reverse the text after them."""
-    return _NOT_XML.sub(lambda found: ascii(found[0])[1:-1], text.replace("\r\n", "\n"))
+    return _NOT_XML.sub(lambda match: ascii(match[0])[1:-1], text.replace("\r\n", "\n"))
 
 
-def _escaped(text: str) -> str:
+def _escape_text(text: str) -> str:
     return escape(xml_text(text))
 
 
-def joined(parts: Iterable[str]) -> Markup:
+def join_markup(parts: Iterable[str]) -> Markup:
     """Return markup and text in sequence."""
-    return Markup("".join(p if isinstance(p, Markup) else _escaped(p) for p in parts))
+    return Markup("".join(p if isinstance(p, Markup) else _escape_text(p) for p in parts))
 
 
 def element(name: str, kind: str, /, *children: str, **attributes: str | float) -> Markup:
@@ -90,10 +90,10 @@ def element(name: str, kind: str, /, *children: str, **attributes: str | float) 
     values = {"class": kind, **attributes} if kind else attributes
     written = "".join(
         f' {key.replace("_", "-")}="'
-        f'{_escaped(value) if isinstance(value, str) else format(round(value, 1), "g")}"'
+        f'{_escape_text(value) if isinstance(value, str) else format(round(value, 1), "g")}"'
         for key, value in values.items()
     )
-    return Markup(f"<{name}{written}>{joined(children)}</{name}>")
+    return Markup(f"<{name}{written}>{join_markup(children)}</{name}>")
 
 
 def document(title: str, style: str, parts: Iterable[str]) -> str:
@@ -103,22 +103,22 @@ def document(title: str, style: str, parts: Iterable[str]) -> str:
         f":root {{ color-scheme: light dark; {colours}}}{_STYLE}{DRAWING_STYLE}{style}"
     )
     head = [element("title", "", title), element("style", "", css), element("h1", "", title)]
-    return _HEAD + "\n".join(joined([part]) for part in (*head, *parts)) + "\n</html>\n"
+    return _HEAD + "\n".join(join_markup([part]) for part in (*head, *parts)) + "\n</html>\n"
 
 
 def in_light_colours(style: str) -> Markup:
     """Return CSS without variables, which many viewers of SVG files do not know."""
-    return Markup(re.sub(r"var\(--(\w+)\)", lambda found: _COLOURS[found[1]][0], style))
+    return Markup(re.sub(r"var\(--(\w+)\)", lambda match: _COLOURS[match[1]][0], style))
 
 
-def drawings(label: str, width: int, draw: Callable[[int], tuple[Markup, int]]) -> Markup:
+def responsive_svg(label: str, width: int, draw: Callable[[int], tuple[Markup, int]]) -> Markup:
     """Return a drawing for screens and one for phones; `draw` returns shapes and their height."""
     made = []
     for kind, pixels in (("screen", width), ("phone", NARROW)):
         shapes, height = draw(pixels)
         box = f"0 0 {pixels} {height}"
         made.append(element("svg", kind, shapes, viewBox=box, role="img", aria_label=label))
-    return joined(made)
+    return join_markup(made)
 
 
 def table(titles: Sequence[str], lines: Iterable[Sequence[str]], *text_columns: int) -> Markup:
@@ -126,15 +126,15 @@ def table(titles: Sequence[str], lines: Iterable[Sequence[str]], *text_columns: 
     lines = list(lines)
     used = [index for index in range(len(titles)) if any(line[index] for line in lines)]
 
-    def cells(tag: str, line: Sequence[str]) -> Markup:
+    def render_row(tag: str, line: Sequence[str]) -> Markup:
         made = [element(tag, "" if i in text_columns else "number", line[i]) for i in used]
         return element("tr", "", *made)
 
-    head = element("thead", "", cells("th", titles))
-    body = element("tbody", "", *(cells("td", line) for line in lines))
+    head = element("thead", "", render_row("th", titles))
+    body = element("tbody", "", *(render_row("td", line) for line in lines))
     return element("div", "wide", element("table", "", head, body))
 
 
-def folded(title: str, *content: Markup) -> Markup:
+def collapsible(title: str, *content: Markup) -> Markup:
     """Return content that a click on its title opens."""
     return element("details", "", element("summary", "", title), *content)

@@ -61,7 +61,7 @@ def password_mask(words: Iterable[str]) -> Callable[[str], str]:
 
     def mask(text: str) -> str:
         for form in (*literals, *_FORMS):
-            text = form.sub(_masked, text)
+            text = form.sub(_mask_match, text)
         return text
 
     return mask
@@ -110,7 +110,7 @@ def masked_values(data: Any, mask: Callable[[str], str]) -> Any:
     return mask(data) if isinstance(data, str) else data
 
 
-def _masked(match: re.Match[str]) -> str:
+def _mask_match(match: re.Match[str]) -> str:
     if match["secret"].startswith("$"):  # the name of a variable
         return match[0]
     start, end = (index - match.start() for index in match.span("secret"))

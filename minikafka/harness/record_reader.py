@@ -94,7 +94,7 @@ def split_entries(text: str, where: str) -> list[tuple[int, str]]:
     lines = [(number, line) for number, line in numbered if line.strip()]
     values: list[tuple[int, str]] = []
     try:
-        for entry in _json_values(text, _SPACES, 1):
+        for entry in _split_json_values(text, _SPACES, 1):
             values.append(entry)  # noqa: PERF402 - the values before an error count
     except (ValueError, RecursionError) as error:
         if any("\n" in value for _, value in values) or (not values and _DOCUMENT.match(text)):
@@ -105,15 +105,17 @@ def split_entries(text: str, where: str) -> list[tuple[int, str]]:
         return lines
     if len(values) == 1 and values[0][1].startswith("["):
         first_line, array = values[0]
-        values = list(_json_values(array[1:-1], _COMMA, first_line))
+        values = list(_split_json_values(array[1:-1], _COMMA, first_line))
         if len(lines) == 1 and not all(value.startswith("{") for _, value in values):
             return lines
     elif not any("\n" in value for _, value in values):
         return lines
-    return [(number, _one_line(value)) for number, value in values]
+    return [(number, _json_on_one_line(value)) for number, value in values]
 
 
-def _json_values(text: str, between: re.Pattern[str], line: int) -> Iterator[tuple[int, str]]:
+def _split_json_values(
+    text: str, between: re.Pattern[str], line: int
+) -> Iterator[tuple[int, str]]:
     """Yield the line number and the text of JSON values that follow each other."""
     start = end = 0
     while (gap := between.match(text, end)) and gap.end() < len(text):
@@ -123,9 +125,9 @@ def _json_values(text: str, between: re.Pattern[str], line: int) -> Iterator[tup
         yield line, text[start:end]
 
 
-def _one_line(text: str) -> str:
+def _json_on_one_line(text: str) -> str:
     """Return JSON with the spaces of `json.dumps`; its numbers and strings do not change."""
-    return _LAYOUT.sub(lambda found: found[1] or (f"{found[2]} " if found[2] else ""), text)
+    return _LAYOUT.sub(lambda match: match[1] or (f"{match[2]} " if match[2] else ""), text)
 
 
 def is_dump(entries: Sequence[str]) -> bool:
@@ -137,9 +139,9 @@ def is_dump(entries: Sequence[str]) -> bool:
         if _DUMP_START.match(entry):
             return True
         with suppress(ValueError):
-            fields = _json_object(entry) if '"offset"' in entry else {}
+            fields = _parse_json_object(entry) if '"offset"' in entry else {}
             # An event of an application can have just a position and a time, too.
-            if _dumping_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
+            if _detect_dump_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
                 return True
     return False
 
@@ -147,11 +149,11 @@ def is_dump(entries: Sequence[str]) -> bool:
 def looks_like_record(entry: str) -> bool:
     """Return True for `{"key": ..., "value": ...}`, which may also be an application's event."""
     with suppress(ValueError):
-        return {"key", "value"} <= _json_object(entry).keys() <= _HAND_WRITTEN
+        return {"key", "value"} <= _parse_json_object(entry).keys() <= _HAND_WRITTEN
     return False
 
 
-def _json_object(text: str) -> dict[str, Any]:
+def _parse_json_object(text: str) -> dict[str, Any]:
     try:
         fields = _DECODER.decode(text)
     except json.JSONDecodeError as error:
@@ -163,7 +165,7 @@ def _json_object(text: str) -> dict[str, Any]:
     return fields
 
 
-def _dumping_tool(fields: dict[str, Any]) -> str | None:
+def _detect_dump_tool(fields: dict[str, Any]) -> str | None:
     """Return the name of the tool that prints records with these fields, or None."""
     names = fields.keys()
     if not names >= _POSITION:
@@ -185,9 +187,9 @@ def parse_record(text: str, where: str) -> InputRecord:
         InvalidInput: the text is not a complete record.
     """
     try:
-        fields = _json_object(text)
-        tool = _dumping_tool(fields)
-        record = _record(fields, tool)
+        fields = _parse_json_object(text)
+        tool = _detect_dump_tool(fields)
+        record = _record_from_fields(fields, tool)
     except (TypeError, ValueError) as error:
         fix = 'write {"key": ..., "value": ...}, or remove the line'
         raise InvalidInput(f"{where} is not a record: {error}; {fix}") from error
@@ -201,7 +203,7 @@ def parse_record(text: str, where: str) -> InputRecord:
     return record
 
 
-def _record(fields: dict[str, Any], tool: str | None) -> InputRecord:
+def _record_from_fields(fields: dict[str, Any], tool: str | None) -> InputRecord:
     if tool is None:
         if "value" not in fields:
             raise ValueError('it has no "value" (a tombstone has the value null)')
@@ -211,11 +213,11 @@ def _record(fields: dict[str, Any], tool: str | None) -> InputRecord:
     return InputRecord(
         name="",
         topic=str(fields.get("topic") or ""),
-        partition=_integer(fields, "partition"),
-        key=_bytes(fields.get("key")),
-        value=_bytes(fields.get("payload" if tool == "kcat" else "value")),
-        headers=tuple(_headers(fields.get("headers") or [], is_flat=tool == "kcat")),
-        timestamp_ms=_integer(fields, time_field),
+        partition=_integer_field(fields, "partition"),
+        key=_to_bytes(fields.get("key")),
+        value=_to_bytes(fields.get("payload" if tool == "kcat" else "value")),
+        headers=tuple(_parse_headers(fields.get("headers") or [], is_flat=tool == "kcat")),
+        timestamp_ms=_integer_field(fields, time_field),
         decoded=tuple(
             (part, msgspec.json.encode(fields.get(part)))
             for part in ("key", "value")
@@ -224,14 +226,14 @@ def _record(fields: dict[str, Any], tool: str | None) -> InputRecord:
     )
 
 
-def _integer(fields: dict[str, Any], name: str) -> int:
+def _integer_field(fields: dict[str, Any], name: str) -> int:
     text = str(fields.get(name, -1))
     if not re.fullmatch(r"-1|[0-9]{1,18}", text):
         raise ValueError(f'its "{name}" is not a non-negative integer')
     return int(text)
 
 
-def _headers(given: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
+def _parse_headers(given: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
     if isinstance(given, dict):
         given = list(given.items())
         is_flat = False
@@ -240,17 +242,21 @@ def _headers(given: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | Non
     for header in zip(given[::2], given[1::2], strict=True) if is_flat else given:
         match header:
             case [str() as name, value] | {"key": str() as name, "value": value}:
-                yield name, _bytes(value)
+                yield name, _to_bytes(value)
             case _:
                 raise TypeError(f"the header {header!r} is not a name with a value")
 
 
-def _bytes(value: object) -> bytes | None:
+def _to_bytes(value: object) -> bytes | None:
     if value is None:
         return None
     if isinstance(value, dict) and value.keys() == {"base64"}:
         return base64.b64decode(value["base64"], validate=True)
-    text = value if isinstance(value, str) else _one_line(msgspec.json.encode(value).decode())
+    text = (
+        value
+        if isinstance(value, str)
+        else _json_on_one_line(msgspec.json.encode(value).decode())
+    )
     return text.encode()
 
 

@@ -86,7 +86,9 @@ class RegistryClient:
         Raises:
             InvalidInput: the registry refuses the schema.
         """
-        status, answer = await self._ask(f"/subjects/{quote(subject, safe='')}/versions", body)
+        status, answer = await self._verify_cluster_and_request(
+            f"/subjects/{quote(subject, safe='')}/versions", body
+        )
         if status != 200:
             why = answer.get("message")
             raise InvalidInput(f"{option}: the registry refuses {subject}: {why}")
@@ -94,56 +96,66 @@ class RegistryClient:
 
     async def version_of(self, subject: str, body: Mapping[str, Any]) -> int:
         """Return the version of a registered schema."""
-        _, answer = await self._ask(f"/subjects/{quote(subject, safe='')}", body)
+        _, answer = await self._verify_cluster_and_request(
+            f"/subjects/{quote(subject, safe='')}", body
+        )
         return int(answer["version"])
 
     async def whole_schema(self, name: int | str) -> WholeSchema | None:
         """Return the schema with an id or a GUID, and all that it refers to; or None."""
         if isinstance(name, int):
-            found = await self._found(f"/schemas/ids/{name}")
-            return None if found is None else await self._whole({**found, "id": name})
-        found = await self._found(f"/schemas/guids/{name}")
-        return None if found is None else await self._whole(found)
+            schema = await self._get_or_none(f"/schemas/ids/{name}")
+            return (
+                None
+                if schema is None
+                else await self._resolve_references({**schema, "id": name})
+            )
+        schema = await self._get_or_none(f"/schemas/guids/{name}")
+        return None if schema is None else await self._resolve_references(schema)
 
     async def latest_schema(self, subject: str) -> WholeSchema | None:
         """Return the latest schema of a subject, and all that it refers to; or None."""
-        found = await self._found(f"/subjects/{quote(subject, safe='')}/versions/latest")
-        return None if found is None else await self._whole(found)
+        schema = await self._get_or_none(f"/subjects/{quote(subject, safe='')}/versions/latest")
+        return None if schema is None else await self._resolve_references(schema)
 
-    async def _whole(self, schema: Mapping[str, Any]) -> WholeSchema:
+    async def _resolve_references(self, schema: Mapping[str, Any]) -> WholeSchema:
         texts: dict[str, str] = {}
         seen: set[str] = set()
 
-        async def add(references: Any) -> None:
-            for each in references or ():
-                if each["name"] not in seen and len(seen) < _REFERENCES_MAX:
-                    seen.add(each["name"])
-                    subject = quote(each["subject"], safe="")
-                    path = f"/subjects/{subject}/versions/{each['version']}?deleted=true"
-                    if (found := await self._found(path)) is not None:
-                        await add(found.get("references"))
-                        texts[each["name"]] = found["schema"]
+        async def fetch_references(references: Any) -> None:
+            for reference in references or ():
+                if reference["name"] not in seen and len(seen) < _REFERENCES_MAX:
+                    seen.add(reference["name"])
+                    subject = quote(reference["subject"], safe="")
+                    path = f"/subjects/{subject}/versions/{reference['version']}?deleted=true"
+                    if (referenced := await self._get_or_none(path)) is not None:
+                        await fetch_references(referenced.get("references"))
+                        texts[reference["name"]] = referenced["schema"]
 
-        await add(schema.get("references"))
+        await fetch_references(schema.get("references"))
         kind = schema.get("schemaType", "AVRO")
         return WholeSchema(schema.get("id", 0), kind, schema["schema"], tuple(texts.items()))
 
-    async def _found(self, path: str) -> dict[str, Any] | None:
-        status, answer = await self._ask(path)
+    async def _get_or_none(self, path: str) -> dict[str, Any] | None:
+        status, answer = await self._verify_cluster_and_request(path)
         return dict(answer) if status == 200 else None
 
     async def schemas(self) -> list[InputSchema]:
         """Return all schemas, in an order in which another registry accepts them."""
-        _, found = await self._ask("/schemas")
+        _, entries = await self._verify_cluster_and_request("/schemas")
         fields = ("schema", "schemaType", "references")
         return [
             InputSchema(
-                each["id"], each["subject"], {key: each[key] for key in fields if key in each}
+                entry["id"],
+                entry["subject"],
+                {key: entry[key] for key in fields if key in entry},
             )
-            for each in sorted(found, key=lambda each: each["id"])
+            for entry in sorted(entries, key=lambda entry: entry["id"])
         ]
 
-    async def _ask(self, path: str, body: Mapping[str, Any] | None = None) -> tuple[int, Any]:
+    async def _verify_cluster_and_request(
+        self, path: str, body: Mapping[str, Any] | None = None
+    ) -> tuple[int, Any]:
         if self._unchecked_cluster_id is not None:
             if await self._reported_cluster_id() not in (None, self._unchecked_cluster_id):
                 raise ConnectionError(

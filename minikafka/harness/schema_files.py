@@ -28,7 +28,7 @@ class SchemaFiles:
         self, subject: str, path: Path, message: str | None
     ) -> tuple[int, Encoder]:
         """Register the schema of a subject; return its id and its encoder."""
-        number = await self._add(subject, path)
+        number = await self._register_file(subject, path)
         schema = await self._registry.whole_schema(number)
         assert schema is not None, "it is registered"
         try:
@@ -36,9 +36,9 @@ class SchemaFiles:
         except ValueError as error:
             raise InvalidInput(f"{self._option}: {path}: {error}") from error
 
-    async def _add(self, subject: str, path: Path) -> int:
+    async def _register_file(self, subject: str, path: Path) -> int:
         if path.suffix.lower() == ".proto":
-            return await self._add_protobuf(subject, path, path.parent)
+            return await self._register_protobuf(subject, path, path.parent)
         text = read_text(path, self._option)
         try:
             schema = json.loads(text)
@@ -56,16 +56,19 @@ class SchemaFiles:
         self.registered.append(InputSchema(number, subject, body))
         return number
 
-    async def _add_protobuf(self, subject: str, path: Path, root: Path) -> int:
+    async def _register_protobuf(self, subject: str, path: Path, root: Path) -> int:
         """Register a file after the files that it imports, which are in its folder or above."""
         text = read_text(path, self._option)
         names = [name for name in _IMPORT.findall(text) if not name.startswith(WELL_KNOWN)]
         for name in names:
             if name not in self._versions:
                 self._versions[name] = 1  # the registry refuses a cycle
-                places = [folder / name for folder in (root, *root.parents)]
-                file = next((each for each in places if each.is_file()), places[0])
-                await self._add_protobuf(name, file, root)
+                candidates = [folder / name for folder in (root, *root.parents)]
+                file = next(
+                    (candidate for candidate in candidates if candidate.is_file()),
+                    candidates[0],
+                )
+                await self._register_protobuf(name, file, root)
                 body = self.registered[-1].body
                 self._versions[name] = await self._registry.version_of(name, body)
         references = [

@@ -12,10 +12,10 @@ Story: TypeAlias = list[tuple[float | None, str]]
 """Seconds since the start of the run, or None for a line about its end, and a sentence."""
 
 
-def in_order(story: Story) -> Story:
+def sort_by_time(story: Story) -> Story:
     """Return the steps by their times in whole milliseconds, and those without a time last."""
     timed = [(round(at_s, 3), text) for at_s, text in story if at_s is not None]
-    return [*sorted(timed, key=itemgetter(0)), *(each for each in story if each[0] is None)]
+    return [*sorted(timed, key=itemgetter(0)), *(step for step in story if step[0] is None)]
 
 
 def story_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
@@ -28,6 +28,6 @@ def story_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
     return [f"{'' if at_s is None else f'{at_s:.3f} s':>9}  {text}" for at_s, text in steps]
 
 
-def clipped(text: str, length_max: int) -> str:
+def clip_text(text: str, length_max: int) -> str:
     """Return a text, or its beginning if it is too long for a line."""
     return text if len(text) <= length_max else f"{text[: length_max - 1]}…"

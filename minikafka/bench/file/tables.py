@@ -22,7 +22,7 @@ from minikafka.bench.experiment import (
 )
 from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.core.base.errors import KafkaError
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 KeyPath: TypeAlias = tuple[str | int, ...]
 """The keys of tables and the indexes of arrays that lead to a value."""
@@ -71,7 +71,7 @@ def nearest(given: object, known: Iterable[str]) -> str:
     ('; did you mean rate?', '; use rate or topic')
     """
     words = list(known)
-    choice = f"; use {listed(words, 'or')}" if 0 < len(words) <= _LISTED_MAX else ""
+    choice = f"; use {format_list(words, 'or')}" if 0 < len(words) <= _LISTED_MAX else ""
     return did_you_mean(given, words) or choice
 
 
@@ -243,7 +243,7 @@ def _text(value: object, kind: object) -> object:
 def _wanted(info: inspect.Type) -> str:
     if isinstance(info, inspect.UnionType):
         types = (each for each in info.types if not isinstance(each, inspect.NoneType))
-        return listed(map(_wanted, types), "or")
+        return format_list(map(_wanted, types), "or")
     if isinstance(info, inspect.TupleType) or getattr(info, "max_length", None) == 2:
         return "two such numbers in [ ]"
     if isinstance(info, inspect.ListType | inspect.VarTupleType):

@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.bench.matrix.all_tables import cell_of
 from minikafka.bench.matrix.table import LETTERS, Cell
-from minikafka.core.base.words import counted, listed
+from minikafka.core.base.words import format_count, format_list
 from minikafka.sim.runner.job import Report
 
 _SUBSCRIPTS = str.maketrans("0123456789", "₀₁₂₃₄₅₆₇₈₉")
@@ -133,7 +133,7 @@ def sentence(result: CellResult) -> str:
         f"{PHRASES[letter]} (in {result.counts[letter]} of {_runs(result.runs)})"
         for letter in result.letters
     ]
-    return f"{begin} {listed(shown)}."
+    return f"{begin} {format_list(shown)}."
 
 
 def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
@@ -149,16 +149,16 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
     found = [
         PHRASES[letter]
         if letter in "TU"
-        else f"{counted(counts[letter], 'record')} {LETTERS[letter]}"
+        else f"{format_count(counts[letter], 'record')} {LETTERS[letter]}"
         for letter in LETTERS
         if letter in counts
     ]
     lines.append(
-        f"Result: {listed(found) if found else 'all records are there, once, in order'}"
+        f"Result: {format_list(found) if found else 'all records are there, once, in order'}"
     )
     reason = cell.table.reason(cell.row, cell.column.name)
     return [*lines, f"Why: {reason}"] if "L" in counts and reason else lines
 
 
 def _runs(count: int) -> str:
-    return counted(count, "run")
+    return format_count(count, "run")

@@ -9,7 +9,15 @@ from minikafka.bench.report.labels import common_text, row_names
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import seconds_text
-from minikafka.harness.page import Markup, document, drawings, element, folded, joined, table
+from minikafka.harness.page import (
+    Markup,
+    collapsible,
+    document,
+    element,
+    join_markup,
+    responsive_svg,
+    table,
+)
 
 _WIDTH_ALONE = 1100
 _WIDTH_BESIDE = 620
@@ -72,7 +80,7 @@ def _badges(row: ExperimentRow) -> Markup:
         ("warn", "repeated", sum(each.repeated or 0 for each in groups)),
     ]
     made = [element("span", f"badge {kind}", f"{n:,} {word}") for kind, word, n in counts if n]
-    return joined(made or [element("span", "badge good", "none lost")] * (row.lost == 0))
+    return join_markup(made or [element("span", "badge good", "none lost")] * (row.lost == 0))
 
 
 def _verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
@@ -122,7 +130,9 @@ def _section(
         "section",
         "panel harmed" if is_harmed else "panel",
         element("h3", "", f"{name} ", _badges(row)),
-        element("div", "", drawings(label, width, lambda pixels: timelines(pixels).draw(row))),
+        element(
+            "div", "", responsive_svg(label, width, lambda pixels: timelines(pixels).draw(row))
+        ),
         element("div", "", *(() if row.story is None else _story(row.story)), *_events(row)),
         id=f"row-{number}",
     )
@@ -152,7 +162,7 @@ def _events(row: ExperimentRow) -> Iterator[Markup]:
             )
             for each in row.faults
         ]
-        yield folded("Faults", table((*titles, "all in sync"), faults, 1))
+        yield collapsible("Faults", table((*titles, "all in sync"), faults, 1))
     if row.stalls:
         stalls = [
             (
@@ -164,7 +174,7 @@ def _events(row: ExperimentRow) -> Iterator[Markup]:
             )
             for each in row.stalls
         ]
-        yield folded(
+        yield collapsible(
             "Longest pauses", table(("pause of", "from", "to", "length", "cause"), stalls, 0, 4)
         )
     if row.roles:
@@ -180,7 +190,7 @@ def _events(row: ExperimentRow) -> Iterator[Markup]:
         parts = [table(("time", "of", "leader", "ISR"), roles, 1)]
         if (more := len(row.roles) - _ROLES_MAX) > 0:
             parts.append(element("p", "dim", f"The file of --json has {more:,} more changes."))
-        yield folded("Leaders and ISRs", *parts)
+        yield collapsible("Leaders and ISRs", *parts)
 
 
 def _source(results: ExperimentResults) -> Iterator[Markup]:

@@ -19,7 +19,7 @@ from minikafka.harness.axes import (
     seconds_text,
     time_axis,
 )
-from minikafka.harness.page import NARROW, Markup, element, joined
+from minikafka.harness.page import NARROW, Markup, element, join_markup
 
 STYLE = """
 svg .title { font-size: 16px; font-weight: 600 } svg .paper { fill: var(--panel) }
@@ -221,7 +221,7 @@ class Timeline:
                     row, "leaders", f"Leaders{more}", self._leader_lanes(row), top
                 )
                 shapes += [*pauses, *leaders]
-        return joined([*(name for name, _ in self._fault_names(row)), *shapes]), top
+        return join_markup([*(name for name, _ in self._fault_names(row)), *shapes]), top
 
     def _x(self, at_s: float) -> float:
         return _LEFT + self._time.share(at_s) * (self._right - _LEFT)

@@ -24,7 +24,7 @@ from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange
 from minikafka.bench.run.ledger import Ledger, SkippedRange, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 UNCLEAN = "unclean.leader.election.enable"
 MIN_ISR = "min.insync.replicas"
@@ -251,7 +251,7 @@ class Observations:
                     return "", {}
                 lowest = min(map(int, self._values(place.topic, MIN_ISR, "1")))
                 settings |= {MIN_ISR: needed} if needed > lowest else {}
-        names = listed(f"{name}={value}" for name, value in settings.items())
+        names = format_list(f"{name}={value}" for name, value in settings.items())
         return f"Set {names}." if settings else "", settings
 
     def of_retry(self, of: Literal["duplicated", "reordered"], producer: int) -> OutcomeCause:
@@ -321,4 +321,4 @@ def _only_cause(
 
 
 def _brokers(ids: set[int]) -> str:
-    return f"broker{'s' * (len(ids) > 1)} {listed(sorted(ids))}"
+    return f"broker{'s' * (len(ids) > 1)} {format_list(sorted(ids))}"

@@ -23,8 +23,8 @@ from minikafka.bench.run.causes import MIN_ISR, Observations
 from minikafka.bench.run.ledger import STALL_S, Ledger, StallList, StreamKey
 from minikafka.bench.run.load import LoadClient
 from minikafka.bench.run.record_states import RecordStates
-from minikafka.core.base.words import counted, listed
-from minikafka.harness.story import Story, in_order
+from minikafka.core.base.words import format_count, format_list
+from minikafka.harness.story import Story, sort_by_time
 
 LATE_PART_MAX = 0.05  # with more late records, the cluster did not get the planned load
 CPU_PART_MAX = 0.9  # an event loop can use only one core, so it is then nearly saturated
@@ -135,20 +135,20 @@ def _latency(figures: WriteFigures) -> str:
 
 
 def _were(count: int, noun: str = "record") -> str:
-    return f"{counted(count, noun)} {'was' if count == 1 else 'were'}"
+    return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
 def _of_outcomes(row: ExperimentRow) -> Iterator[str]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
-        yield f"{counted(row.failed, 'record')} got no acknowledgement{anyway}."
+        yield f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
     if row.states.get("unsent"):
         yield f"{_were(row.states['unsent'])} never sent, because a producer was down or blocked."
     if row.acknowledged is None:
-        yield f"The brokers stored {counted(row.stored, 'record')}."
+        yield f"The brokers stored {format_count(row.stored, 'record')}."
     elif row.lost:
-        lost = f"{row.lost:,} of {counted(row.acknowledged, 'acknowledged record')}"
+        lost = f"{row.lost:,} of {format_count(row.acknowledged, 'acknowledged record')}"
         yield f"{lost} {'was' if row.lost == 1 else 'were'} lost{_why(row, 'lost')}"
     elif not row.unknown:
         yield (
@@ -169,9 +169,9 @@ def _of_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
         yield f"The median write took {latency}."
     for name, own in row.producers.items() if len(row.producers) > 1 else ():
         median = f"; its median write took {_latency(own)}" if _latency(own) else ""
-        yield f"{name} got {counted(own.acknowledged or 0, 'acknowledgement')}{median}."
+        yield f"{name} got {format_count(own.acknowledged or 0, 'acknowledgement')}{median}."
     if row.duplicated:
-        yield f"The log has {counted(row.duplicated, 'duplicate')}{_why(row, 'duplicated')}"
+        yield f"The log has {format_count(row.duplicated, 'duplicate')}{_why(row, 'duplicated')}"
     if row.reordered:
         yield f"{_were(row.reordered)} stored out of order{_why(row, 'reordered')}"
 
@@ -189,11 +189,11 @@ def _of_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
 
 def _of_reads(row: ExperimentRow, name: str) -> Iterator[str]:
     figures = row.groups[name]
-    yield f"Group {name} processed {counted(round(figures.records_per_s), 'record')} a second."
+    yield f"Group {name} processed {format_count(round(figures.records_per_s), 'record')} a second."
     if figures.skipped:
-        yield f"It skipped {counted(figures.skipped, 'record')}{_why(row, 'skipped', name)}"
+        yield f"It skipped {format_count(figures.skipped, 'record')}{_why(row, 'skipped', name)}"
     if figures.repeated:
-        again = f"It processed {counted(figures.repeated, 'record')} again"
+        again = f"It processed {format_count(figures.repeated, 'record')} again"
         yield f"{again}{_why(row, 'repeated', name)}"
     if figures.dirty:
         yield f"{_were(figures.dirty, 'processed record')} later lost or aborted."
@@ -201,7 +201,7 @@ def _of_reads(row: ExperimentRow, name: str) -> Iterator[str]:
         twice = _were(figures.results_duplicated or 0, "result")
         yield f"{_were(figures.results_missing, 'result')} missing, and {twice} duplicated."
     if figures.unknown:
-        yield f"The run cannot tell whether it missed {counted(figures.unknown, 'record')}."
+        yield f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
 
 
 def _of_delays(
@@ -211,7 +211,7 @@ def _of_delays(
     topics = {each.topic for each in experiment.consumers if each.group == name}
     if figures.rebalances:
         revoked = f", in which {_were(figures.revoked or 0, 'partition')} revoked"
-        rebalances = counted(figures.rebalances, "rebalance")
+        rebalances = format_count(figures.rebalances, "rebalance")
         yield f"It went through {rebalances}{revoked if figures.revoked else ''}."
     if figures.stopped_s:
         yield f"Its partitions had no working member for {figures.stopped_s:.1f} s in all."
@@ -221,7 +221,7 @@ def _of_delays(
     if figures.caught_up_s:
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
     elif figures.caught_up_s is None and any(p.topic in topics for p in experiment.producers):
-        yield f"It was {counted(figures.lag, 'record')} behind at the end of the load."
+        yield f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
 
 
 def _roles(row: ExperimentRow, of: str, from_s: float, to_s: float) -> list[RoleChange]:
@@ -260,7 +260,7 @@ def _story(
     group: str | None = None,
 ) -> RowStory:
     return RowStory(
-        kind, title, in_order(steps), f"Records were {kind}{_why(row, kind, group)}"
+        kind, title, sort_by_time(steps), f"Records were {kind}{_why(row, kind, group)}"
     )
 
 
@@ -282,7 +282,7 @@ def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Los
     elif loss.acked is not None:
         offset = loss.acked.offset + loss.number - loss.acked.first
         # A deposed leader can acknowledge, too, so the run does not know which broker it was.
-        roles = f"broker {before.leader} led, with the ISR {listed(before.isr)}"
+        roles = f"broker {before.leader} led, with the ISR {format_list(before.isr)}"
         roles = "there was no leader" if before.leader is None else roles
         steps.append((at_s, f"It was acknowledged at offset {offset}, while {roles}."))
     elected = (each.at_s for each in later if each.leader not in (None, before.leader))
@@ -353,7 +353,7 @@ def conditions_of(
         if broker.get(name, "").isdecimal() and int(broker[name]) < default
     ]
     if shorter and experiment.faults:
-        yield f"Failovers are faster than with Kafka's defaults, because of {listed(shorter)}."
+        yield f"Failovers are faster than with Kafka's defaults, because of {format_list(shorter)}."
     for plan in experiment.producers:
         if not plan.command and setting_of(plan, "acks") is None and acks_of(plan) == 1:
             yield f"{plan.name} has acks=1, the default of {plan.client}."
@@ -407,7 +407,7 @@ def unused_keys(experiment: Experiment) -> Iterator[str]:
         names = ["brokers", "config", "racks", "voters", "version", "defaults", "security"]
         note = "The running cluster kept its own {}."
     if unused := [name for name in names if getattr(plan, name) != getattr(default, name)]:
-        yield note.format(listed(unused))
+        yield note.format(format_list(unused))
     for producer in experiment.producers:
         if producer.value is not None and producer.record_bytes != RECORD_BYTES:
             yield f"{producer.name} has a value, so its record_bytes had no effect."

@@ -29,9 +29,9 @@ from minikafka.broker.requests.response_errors import (
     has_place_for,
     merged,
 )
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.message_fields import changed, with_throttle_ms
+from minikafka.core.wire.message_fields import replace_fields, with_throttle_ms
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 
@@ -207,7 +207,7 @@ class FaultInjector:
                 return with_throttle_ms(response, round(injection.throttle_s * 1000))
             return response
 
-        return mapped(answer, finish)
+        return map_deferred(answer, finish)
 
     def _in_parts(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request without the parts that fail, and add their errors to the response."""
@@ -235,11 +235,11 @@ class FaultInjector:
             return response
 
         if left:
-            return mapped(self._answer(replace(faulty, request=rest)), add)
+            return map_deferred(self._answer(replace(faulty, request=rest)), add)
         answer: Deferred[Any] = Deferred()
         unanswered = key == ApiKey.PRODUCE and request.acks == 0
         answer.set(None if unanswered else errors_for(key, version, (), ErrorCode.NONE))
-        return mapped(answer, add)
+        return map_deferred(answer, add)
 
     def _rest(
         self, faulty: FaultyRequest, failing: Sequence[tuple[PartError, Sequence[Part]]]
@@ -248,7 +248,7 @@ class FaultInjector:
         key = faulty.key
         request = faulty.request
         if key == ApiKey.FETCH:
-            return changed(request, max_wait_ms=0), True
+            return replace_fields(request, max_wait_ms=0), True
         gone = {
             part
             for error, parts in failing

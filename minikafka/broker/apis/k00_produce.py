@@ -44,14 +44,18 @@ from minikafka.broker.coordinators.transaction_verification import (
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Delayed, wait_for
 from minikafka.core.base.config import LogConfig
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import recompress
 from minikafka.core.records.compressors import Codec
-from minikafka.core.records.validate import RecordsRefused, only_batch, validate_produced
+from minikafka.core.records.validate import (
+    RecordsRefused,
+    parse_single_batch,
+    validate_produced,
+)
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.produce import (
@@ -162,7 +166,7 @@ def _produce_permitted(request: ProduceRequest, context: RequestContext) -> _Ans
         return response
 
     answer: Any = produce(replace(request, topics=permitted), checked)
-    return mapped(answer, complete) if isinstance(answer, Deferred) else complete(answer)
+    return map_deferred(answer, complete) if isinstance(answer, Deferred) else complete(answer)
 
 
 @api(ApiKey.PRODUCE)
@@ -325,7 +329,7 @@ def _leading(name: str, asked: ProducePartition, context: RequestContext) -> Par
         return context.broker.replicas.leading(name, asked.index)
     except KafkaError as error:
         if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER:
-            only_batch(asked.records, context.api_version)
+            parse_single_batch(asked.records, context.api_version)
         raise
 
 

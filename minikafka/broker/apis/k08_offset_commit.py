@@ -26,7 +26,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, optional
@@ -57,4 +57,4 @@ def offset_commit(
         )
     except KafkaError as error:
         return offsets.refused(error.code)
-    return mapped(answer, offsets.committed, lambda error: offsets.refused(error.code))
+    return map_deferred(answer, offsets.committed, lambda error: offsets.refused(error.code))

@@ -27,7 +27,7 @@ from minikafka.broker.apis.auto_topics import create_missing
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import NO_LEADER
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.security.authorization import (
@@ -76,7 +76,7 @@ async def find_coordinator(request: FindCoordinatorRequest, context: RequestCont
         _SHARE: broker.share_state,
     }
     if key_type not in registries:
-        raise described(ErrorCode.INVALID_REQUEST)
+        raise default_error(ErrorCode.INVALID_REQUEST)
     keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
     refusals = {key: _refusal(key, key_type, context) for key in keys}
     if not all(refusals.values()):
@@ -89,7 +89,7 @@ async def find_coordinator(request: FindCoordinatorRequest, context: RequestCont
     }
     if version < 4:
         if found[keys[0]]["error_code"] != ErrorCode.NONE:
-            raise described(ErrorCode(found[keys[0]]["error_code"]))
+            raise default_error(ErrorCode(found[keys[0]]["error_code"]))
         return {**found[keys[0]], "error_message": "NONE"}
     # Like Kafka, send no text with the error code of a single key.
     return {"coordinators": [{"key": key, "error_message": "", **found[key]} for key in keys]}

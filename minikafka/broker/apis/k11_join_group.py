@@ -30,7 +30,7 @@ from minikafka.broker.apis.group_requests import (
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
@@ -106,4 +106,4 @@ def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[S
         note_member(context, request.group_id, joined.member_id)
         return _shape(joined, version)
 
-    return mapped(answer, answered)
+    return map_deferred(answer, answered)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import check_group_id, note_member
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import Heartbeat
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -47,4 +47,4 @@ def heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Sh
     answer = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.heartbeat(command, now)
     )
-    return mapped(answer, lambda code: {"error_code": code})
+    return map_deferred(answer, lambda code: {"error_code": code})

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import LeaveGroup, LeavingMember
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -55,4 +55,4 @@ def leave_group(request: LeaveGroupRequest, context: RequestContext) -> Deferred
     answer = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.leave_group(command, now)
     )
-    return mapped(answer, shape)
+    return map_deferred(answer, shape)

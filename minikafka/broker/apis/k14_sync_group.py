@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import check_group_id, respond_on_failure
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import SyncAnswer, SyncGroup
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -64,4 +64,4 @@ def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[S
         request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
     )
     respond_on_failure(written, answer, SyncAnswer)
-    return mapped(answer, _shape)
+    return map_deferred(answer, _shape)

@@ -22,7 +22,7 @@ from minikafka.broker.apis.registry import api
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.groups.records.group_records import TransactionEnded
@@ -167,7 +167,7 @@ def _write_marker(
     broker.replicas.appended(partition, -1)
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
     conditions = (partition.high_watermark_moved,)
-    return mapped(broker.purgatory.wait(is_decided, conditions, deadline_ms), code)
+    return map_deferred(broker.purgatory.wait(is_decided, conditions, deadline_ms), code)
 
 
 async def _code(answer: Deferred[ErrorCode] | ErrorCode) -> ErrorCode:

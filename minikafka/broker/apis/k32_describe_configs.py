@@ -27,7 +27,7 @@ from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.loggers import levels
 from minikafka.core.base.config_keys import ConfigType
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.metadata.controller_commands import ConfigEntry
 from minikafka.core.metadata.describe import (
     DEFAULT_SOURCE,
@@ -90,7 +90,7 @@ def _error_shape(request: DescribeConfigsRequest, error: KafkaError, version: in
 def describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
     if any(each.resource_type not in _KINDS for each in request.resources):
-        raise described(ErrorCode.INVALID_REQUEST)
+        raise default_error(ErrorCode.INVALID_REQUEST)
     image = context.broker.image
     synonyms = optional(request, "include_synonyms", False)
     results = []

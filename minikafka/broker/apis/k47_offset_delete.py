@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.group_commands import PartitionResult
@@ -58,4 +58,4 @@ def offset_delete(request: OffsetDeleteRequest, context: RequestContext) -> Defe
         request.group_id,
         lambda coordinator, now: coordinator.delete_offsets(request.group_id, known),
     )
-    return mapped(answer, shape)
+    return map_deferred(answer, shape)

@@ -30,7 +30,7 @@ from minikafka.broker.apis.group_requests import (
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.group_commands import ConsumerHeartbeat
@@ -72,7 +72,7 @@ def consumer_group_heartbeat(
     answer = groups.write(
         request.group_id, lambda coordinator, now: coordinator.consumer_heartbeat(command, now)
     )
-    return mapped(answer, heartbeat_shape)
+    return map_deferred(answer, heartbeat_shape)
 
 
 def _names(names: Sequence[str] | None) -> tuple[str, ...] | None:

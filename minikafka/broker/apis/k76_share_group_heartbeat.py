@@ -24,7 +24,7 @@ from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
 from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, check_enabled
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import ShareHeartbeat
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -56,4 +56,4 @@ def share_group_heartbeat(
         context.client_id or "",
         shown_host(context),
     )
-    return mapped(context.broker.share_groups.heartbeat(command), heartbeat_shape)
+    return map_deferred(context.broker.share_groups.heartbeat(command), heartbeat_shape)

@@ -27,7 +27,7 @@ from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.persister import ShareSummary
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import NO_LEADER, NO_OFFSET, ZERO_ID, Offset, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_state_records import ShareKey
@@ -87,7 +87,7 @@ async def _group(
 
 def _hidden(name: str, numbers: Iterable[int]) -> Shape:
     """Return the error result for a topic that the client may not describe."""
-    error = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    error = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     partitions = [_partition(number, _NO_STATE, -1, error) for number in numbers]
     return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}
 

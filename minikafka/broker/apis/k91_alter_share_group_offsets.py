@@ -18,7 +18,7 @@ from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.share_sessions import Place
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AlterShareGroupOffsetsRequest
 
 
-_UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-_REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_UNKNOWN = default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
 @api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_and_message)
@@ -40,7 +40,7 @@ async def alter_share_group_offsets(
     check_enabled(context)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.group_id:
-        raise described(ErrorCode.INVALID_GROUP_ID)
+        raise default_error(ErrorCode.INVALID_GROUP_ID)
     image = context.broker.image
     refused = refused_topics(
         context, Operation.READ, [each.topic_name for each in request.topics]

@@ -18,7 +18,7 @@ from minikafka.broker.apis.permissions import refused_topics
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteShareGroupOffsetsRequest
 
 
-_UNKNOWN = described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-_REFUSED = described(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_UNKNOWN = default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 _NOTHING = KafkaError(
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete."
 )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import MAGIC_POSITION, MAGIC_V2, Batch
 from minikafka.core.records.message_sets import batch_of, message_set
@@ -48,4 +48,4 @@ def in_old_format(
                 partition.records, partition.size = memoryview(records), len(records)
         return response
 
-    return mapped(answer, convert) if isinstance(answer, Deferred) else convert(answer)
+    return map_deferred(answer, convert) if isinstance(answer, Deferred) else convert(answer)

@@ -24,7 +24,7 @@ from minikafka.core.records.batch import (
     TRANSACTIONAL_BIT,
     Batch,
 )
-from minikafka.core.records.validate import only_batch
+from minikafka.core.records.validate import parse_single_batch
 from minikafka.core.wire.produce import ProduceRequest
 
 _BUSY = ErrorCode.CONCURRENT_TRANSACTIONS
@@ -88,7 +88,7 @@ def _transactional(
             if partition is None:
                 continue
             try:
-                batch = only_batch(asked.records, context.api_version)
+                batch = parse_single_batch(asked.records, context.api_version)
             except KafkaError:
                 continue  # `produce` finds the same error
             if batch.attributes & TRANSACTIONAL_BIT and batch.producer_id >= 0:

@@ -22,7 +22,7 @@ from minikafka.broker.purgatory import Alarm
 from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.core.wire.codec import RequestHeader, decode_header, encode_response
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, FetchRequest, FetchResponse
-from minikafka.core.wire.message_fields import changed, throttle_ms_of, with_throttle_ms
+from minikafka.core.wire.message_fields import replace_fields, throttle_ms_of, with_throttle_ms
 from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.versions import ApiKey
 
@@ -154,7 +154,7 @@ class QuotaDispatcher(Dispatcher):
             client_id = context.client_id or ""
             burst = self._quotas.fetched.burst(context.principal.name, client_id)
             if burst is not None and burst < request.max_bytes:
-                request = changed(request, max_bytes=int(burst))
+                request = replace_fields(request, max_bytes=int(burst))
         return super()._run(registration, request, context)
 
     def _send(

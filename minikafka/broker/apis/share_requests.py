@@ -14,7 +14,7 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_group_config import record_lock_duration_ms
 from minikafka.broker.shares.share_sessions import Place, SessionKey
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
@@ -44,7 +44,7 @@ def check_enabled(context: RequestContext) -> None:
     if not (
         broker.image.feature_level("share.version") or broker.config.value("group.share.enable")
     ):
-        raise described(ErrorCode.UNSUPPORTED_VERSION)
+        raise default_error(ErrorCode.UNSUPPORTED_VERSION)
 
 
 def check_member(request: _ShareRequest, context: RequestContext) -> None:

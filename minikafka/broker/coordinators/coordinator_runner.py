@@ -25,7 +25,7 @@ from minikafka.broker.purgatory import Alarm, Condition, Delayed, Purgatory, Wat
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, ProducerId
 from minikafka.core.log.producer_state import AppendOrigin
@@ -216,7 +216,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         """Wait until everything written so far is committed, then read the state."""
         self._check_active()
         reached: Deferred[None] = Deferred()
-        answer = mapped(reached, lambda _: query(self.coordinator))
+        answer = map_deferred(reached, lambda _: query(self.coordinator))
         self._carry_out(Decision((), None), reached)
         return answer
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
-from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.message_fields import replace_fields
 from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
@@ -178,8 +178,9 @@ def _emptied(message: Any, is_large: Callable[[Any], bool], **fields: object) ->
 
     def partitions(topic: Any) -> list[Any]:
         return [
-            changed(each, **fields) if is_large(each) else each for each in topic.partitions
+            replace_fields(each, **fields) if is_large(each) else each
+            for each in topic.partitions
         ]
 
-    topics = [changed(topic, partitions=partitions(topic)) for topic in message.topics]
-    return changed(message, topics=topics)
+    topics = [replace_fields(topic, partitions=partitions(topic)) for topic in message.topics]
+    return replace_fields(message, topics=topics)

@@ -22,7 +22,7 @@ from minikafka.core.base.config import BROKER_KEYS
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.codec import RequestHeader, decode_request, decode_response
-from minikafka.core.wire.message_fields import changed, field_names
+from minikafka.core.wire.message_fields import field_names, replace_fields
 from minikafka.core.wire.primitives import LENGTH_BYTES
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -47,7 +47,9 @@ def without_secrets(api_key: int, message: Any) -> Any:
     if api_key in _WITH_FIELDS:
         return _without_fields(message)
     if api_key in _WITH_CONFIGS and hasattr(message, "resources"):
-        return changed(message, resources=tuple(map(_without_passwords, message.resources)))
+        return replace_fields(
+            message, resources=tuple(map(_without_passwords, message.resources))
+        )
     return message
 
 
@@ -60,17 +62,19 @@ def _without_fields(value: Any) -> Any:
         name: _HIDDEN.encode() if name in _FIELDS and each else _without_fields(each)
         for name, each in fields.items()
     }
-    return changed(value, **hidden) if fields else value
+    return replace_fields(value, **hidden) if fields else value
 
 
 def _without_passwords(resource: Any) -> Any:
     if resource.resource_type != _BROKER_RESOURCE:
         return resource
     configs = (
-        changed(each, value=_HIDDEN) if each.value and _may_be_secret(each.name) else each
+        replace_fields(each, value=_HIDDEN)
+        if each.value and _may_be_secret(each.name)
+        else each
         for each in resource.configs
     )
-    return changed(resource, configs=tuple(configs))
+    return replace_fields(resource, configs=tuple(configs))
 
 
 def _may_be_secret(name: str) -> bool:

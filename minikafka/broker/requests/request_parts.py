@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 from uuid import UUID
 
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.wire.message_fields import changed, field_names
+from minikafka.core.wire.message_fields import field_names, replace_fields
 
 M = TypeVar("M")
 
@@ -170,5 +170,5 @@ def _keep(message: Any, outer: Part, gone: Callable[[Part], bool]) -> tuple[Any,
                 kept.append(rest)
         kept_arrays[name] = type(getattr(message, name))(kept)
     if kept_arrays:
-        return changed(message, **kept_arrays), any(kept_arrays.values())
+        return replace_fields(message, **kept_arrays), any(kept_arrays.values())
     return message, not (here != outer and gone(here))

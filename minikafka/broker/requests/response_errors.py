@@ -14,7 +14,7 @@ from minikafka.broker.requests.request_parts import ID_FIELDS, Part
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
-from minikafka.core.wire.message_fields import changed, field_names
+from minikafka.core.wire.message_fields import field_names, replace_fields
 from minikafka.core.wire.produce import (
     ProducePartitionResult,
     ProduceResponse,
@@ -153,7 +153,7 @@ def merged(response: Any, errors: Any) -> Any:
         if isinstance(wrong, (tuple, list)) and wrong and _identity(wrong[0]):
             own = getattr(response, name) or ()
             arrays[name] = type(wrong)(_merged_items(own, wrong))
-    return changed(response, **arrays) if arrays else response
+    return replace_fields(response, **arrays) if arrays else response
 
 
 def _merged_items(own: Iterable[Any], wrong: Iterable[Any]) -> list[Any]:

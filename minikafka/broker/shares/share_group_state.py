@@ -18,7 +18,7 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_sessions import Place
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, TopicId
 from minikafka.core.groups.assignable_topics import (
@@ -65,7 +65,7 @@ class ShareGroupState:
                 self._work.spawn(self._begin(command.group_id, found))
             return found
 
-        return mapped(answer, go_on)
+        return map_deferred(answer, go_on)
 
     async def _write(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
         return await wait_for(

@@ -25,7 +25,7 @@ from minikafka.check.process.relay import relay_name
 from minikafka.check.process.relay_advice import relay_advice
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, RECEIVER
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 _ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power", "refuse-commit")
 """Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
@@ -114,7 +114,9 @@ class EpisodeChoice:
         if COMMAND in self._baseline.places and not usage.stores and not usage.in_memory:
             return f"the check cannot disturb the store of the results; {relay_advice(options)}"
         if usage.servers:
-            return f"the program also uses {listed(usage.servers)}; {relay_advice(options)}"
+            return (
+                f"the program also uses {format_list(usage.servers)}; {relay_advice(options)}"
+            )
         return ""
 
     def _why_no_sink(self, episode: Episode) -> str | None:
@@ -310,6 +312,6 @@ def _reasons_of_input(given: CheckInput, baseline: Baseline) -> Iterator[tuple[s
 
 
 def _lone_topics(created: Mapping[str, Mapping[str, str]], written: Sequence[str]) -> str:
-    return listed(
+    return format_list(
         name for name in written if created.get(name, {}).get("replication.factor") == "1"
     )

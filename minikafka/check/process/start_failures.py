@@ -8,7 +8,7 @@ from minikafka.check.check_impossible import CheckImpossible, error_fix
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_context import ADDRESS, RunContext
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 WRONG_ADDRESS_S = 5.0
 """The time after which a program that fails to reach another address is not given more."""
@@ -66,7 +66,7 @@ def not_started(
     elif not is_connected and waited_s > WRONG_ADDRESS_S and _other_address(context, output):
         why = f"has not connected: {_address_fix(context, output)}"
     elif others and context.options.topic and waited_s > limit_s / 4:
-        why = f"reads {listed(dict.fromkeys(others))}, but not its input: correct --topic"
+        why = f"reads {format_list(dict.fromkeys(others))}, but not its input: correct --topic"
     elif waited_s <= limit_s:
         return None
     elif is_connected:

@@ -9,7 +9,7 @@ from minikafka.cluster.client.admin_client import EARLIEST, LATEST, AdminClient
 from minikafka.cluster.waits.group_view import Group
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import format_count
 
 
 class ResetTarget(NamedTuple):
@@ -36,7 +36,7 @@ async def plan_reset(
         message = "a share group has no committed offsets; use kafka-share-groups.sh"
         raise KafkaError(ErrorCode.INVALID_REQUEST, message)
     if group.members:
-        members = counted(len(group.members), "member")
+        members = format_count(len(group.members), "member")
         message = f"the group {group.name!a} has {members}; stop its consumers first"
         raise KafkaError(ErrorCode.NON_EMPTY_GROUP, message)
     starts = await admin.list_offsets(topic, partitions, EARLIEST)

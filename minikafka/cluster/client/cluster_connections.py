@@ -20,7 +20,7 @@ from minikafka.core.base.addresses import check_host
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
-from minikafka.core.wire.message_fields import changed
+from minikafka.core.wire.message_fields import replace_fields
 from minikafka.core.wire.shapes import Shape, build_request, optional
 from minikafka.core.wire.versions import ApiKey
 
@@ -364,13 +364,13 @@ def _remote_topic(topic: Any) -> RemoteTopic:
 
 def _with_batches(answer: FetchResponse) -> FetchResponse:
     """Return a response with the batches parsed, as a response in this process has them."""
-    return changed(
+    return replace_fields(
         answer,
         topics=[
-            changed(
+            replace_fields(
                 topic,
                 partitions=[
-                    changed(each, batches=whole_batches(each.records))
+                    replace_fields(each, batches=whole_batches(each.records))
                     for each in topic.partitions
                 ],
             )

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.cluster.polling import Condition, Unfinished
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import format_count
 
 if TYPE_CHECKING:
     from minikafka.cluster.waits.group_view import Group
@@ -74,9 +74,9 @@ def group_has_members(cluster: ConditionSource, name: str, members: int) -> Cond
             return None
         if group.state == "Dead":
             return f"there is no group {name!r}"
-        wanted = counted(members, "member")
+        wanted = format_count(members, "member")
         return (
-            f"group {name!r} has {counted(len(group.members), 'member')} and is {group.state}, "
+            f"group {name!r} has {format_count(len(group.members), 'member')} and is {group.state}, "
             f"expected {wanted} and Stable"
         )
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import format_count
 from minikafka.core.groups.embedded_protocol import read_assignment
 from minikafka.core.wire.shapes import Shape, optional
 from minikafka.core.wire.versions import ApiKey
@@ -129,7 +129,7 @@ class Group:
         return self.state == "Stable"
 
     def __str__(self) -> str:
-        members = counted(len(self.members), "member")
+        members = format_count(len(self.members), "member")
         is_unknown = self.kind == "share" or any(
             offset.lag is None for offset in self.offsets.values()
         )

@@ -16,7 +16,7 @@ from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import counted
+from minikafka.core.base.words import format_count
 from minikafka.core.records.batch import Batch
 
 CHECK_BYTES_MAX = 2 << 20
@@ -218,7 +218,7 @@ class RecordCount(NamedTuple):
     is_exact: bool = True
 
     def __str__(self) -> str:
-        return ("" if self.is_exact else "at most ") + counted(self.number, "record")
+        return ("" if self.is_exact else "at most ") + format_count(self.number, "record")
 
 
 class RecordCounter:

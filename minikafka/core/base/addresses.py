@@ -88,18 +88,20 @@ def listener_configs(listeners: Iterable[ClientListener], configured: str) -> di
         configured: the configured `listeners`. Those for controllers stay in the text.
     """
     own = {
-        each.name: f"{each.name}://{address_text(each.host, each.port)}" for each in listeners
+        listener.name: f"{listener.name}://{address_text(listener.host, listener.port)}"
+        for listener in listeners
     }
     others = [
         text
         for text in map(str.strip, configured.split(","))
         if text and text.partition("://")[0].upper() not in own
     ]
-    advertised = [each.advertised for each in listeners if each.is_advertised]
+    advertised = [listener.advertised for listener in listeners if listener.is_advertised]
     return {
         "listeners": ",".join([*own.values(), *others]),
         "advertised.listeners": ",".join(
-            f"{each.name}://{address_text(each.host, each.port)}" for each in advertised
+            f"{listener.name}://{address_text(listener.host, listener.port)}"
+            for listener in advertised
         ),
     }
 

@@ -11,7 +11,7 @@ from functools import wraps
 from types import FunctionType
 from typing import Any, TypeVar
 
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 
 C = TypeVar("C", bound=Callable[..., Any])
 S = TypeVar("S", bound=str)
@@ -30,9 +30,9 @@ def one_of(name: str, given: object, options: Sequence[S]) -> S:
     'kafka-python'
     """
     for option in options:
-        if isinstance(given, str) and _plain(given) == _plain(option):
+        if isinstance(given, str) and _normalize_option(given) == _normalize_option(option):
             return option
-    raise ValueError(f"{name} must be {listed(map(repr, options), 'or')}, not {given!r}")
+    raise ValueError(f"{name} must be {format_list(map(repr, options), 'or')}, not {given!r}")
 
 
 def is_async(function: Callable[..., Any]) -> bool:
@@ -40,7 +40,7 @@ def is_async(function: Callable[..., Any]) -> bool:
     return bool(function.__code__.co_flags & _CO_COROUTINE)
 
 
-def _plain(text: str) -> str:
+def _normalize_option(text: str) -> str:
     return text.strip().lower().replace("_", "-")
 
 
@@ -50,7 +50,7 @@ def checks_arguments(target: C) -> C:
     The annotations define the types. Those that `_TYPES` does not list are not checked.
     """
     if isinstance(target, FunctionType):
-        return _checked(target, _checks_of(target))  # type: ignore[return-value]  # wraps it
+        return _wrap_with_checks(target, _checks_from_annotations(target))  # type: ignore[return-value]  # wraps it
     cls: Any = target
     members: dict[str, object] = {}
     for base in reversed(cls.__mro__[:-1]):
@@ -58,34 +58,34 @@ def checks_arguments(target: C) -> C:
     for name, method in members.items():
         if isinstance(method, FunctionType) and (name == "__init__" or name[0] != "_"):
             # A wrapper leaves the checks to the method that it calls.
-            checks = {} if hasattr(method, "__wrapped__") else _checks_of(method)
+            checks = {} if hasattr(method, "__wrapped__") else _checks_from_annotations(method)
             if checks:
-                setattr(cls, name, _checked(method, checks))
+                setattr(cls, name, _wrap_with_checks(method, checks))
     return target
 
 
-def _is_whole(value: object) -> bool:
+def _is_integer(value: object) -> bool:
     # Numbers of numpy have __index__, too.
     return hasattr(value, "__index__") and not isinstance(value, bool)
 
 
 def _is_number(value: object) -> bool:
     # A wait of nan seconds would never end.
-    return _is_whole(value) or (
+    return _is_integer(value) or (
         hasattr(value, "__float__") and not isinstance(value, bool) and value == value
     )
 
 
-def _are_whole(value: object) -> bool:
+def _is_integer_iterable(value: object) -> bool:
     return isinstance(value, Iterable) and (
         # Reading an iterator would empty it.
-        iter(value) is value or all(_is_whole(each) for each in value)
+        iter(value) is value or all(_is_integer(item) for item in value)
     )
 
 
-def _is_mapping(value: object, kind: Callable[[object], bool]) -> bool:
+def _is_mapping(value: object, is_valid_item: Callable[[object], bool]) -> bool:
     return isinstance(value, Mapping) and all(
-        isinstance(key, str) and kind(each) for key, each in value.items()
+        isinstance(key, str) and is_valid_item(item) for key, item in value.items()
     )
 
 
@@ -95,15 +95,15 @@ def _is_text(value: object) -> bool:
 
 _Check = tuple[Callable[[object], bool], str]
 _TYPES: Mapping[str, _Check] = {
-    "int": (_is_whole, "a whole number"),
+    "int": (_is_integer, "a whole number"),
     "float": (_is_number, "a number"),
     "str": (_is_text, "a string"),
-    "str | int": (lambda value: _is_text(value) or _is_whole(value), "a name or a number"),
+    "str | int": (lambda value: _is_text(value) or _is_integer(value), "a name or a number"),
     "bool | int": (
-        lambda value: isinstance(value, bool) or _is_whole(value),
+        lambda value: isinstance(value, bool) or _is_integer(value),
         "True, False or a port",
     ),
-    "Sequence[int]": (_are_whole, "a list of whole numbers"),
+    "Sequence[int]": (_is_integer_iterable, "a list of whole numbers"),
     "Sequence[str]": (
         lambda value: isinstance(value, Sequence) and not isinstance(value, str | bytes),
         "a list of strings",
@@ -113,7 +113,7 @@ _TYPES: Mapping[str, _Check] = {
         "a dict such as {'retention.ms': 1000}",
     ),
     "Mapping[str, int]": (
-        lambda value: _is_mapping(value, _is_whole),
+        lambda value: _is_mapping(value, _is_integer),
         "a dict such as {'orders': 3}",
     ),
     "Mapping[str, str]": (lambda value: _is_mapping(value, _is_text), "a dict of strings"),
@@ -122,17 +122,17 @@ _TYPES: Mapping[str, _Check] = {
 }
 
 
-def _checks_of(method: FunctionType) -> dict[str, _Check]:
+def _checks_from_annotations(method: FunctionType) -> dict[str, _Check]:
     """Return a check for each argument whose annotation is in `_TYPES`, perhaps with None."""
-    found = {}
+    checks = {}
     for name, annotation in method.__annotations__.items():
         check = None if name == "return" else _TYPES.get(annotation.removesuffix(" | None"))
         if check is not None:
-            found[name] = check
-    return found
+            checks[name] = check
+    return checks
 
 
-def _checked(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[..., Any]:
+def _wrap_with_checks(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[..., Any]:
     names = method.__code__.co_varnames[: method.__code__.co_argcount]
     nullable = [name for name in checks if method.__annotations__[name].endswith(" | None")]
 
@@ -146,15 +146,15 @@ def _checked(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[...
     if is_async(method):
 
         @wraps(method)
-        async def waits(*given: Any, **named: Any) -> Any:
+        async def async_wrapper(*given: Any, **named: Any) -> Any:
             check(given, named)
             return await method(*given, **named)
 
-        return waits
+        return async_wrapper
 
     @wraps(method)
-    def returns(*given: Any, **named: Any) -> Any:
+    def sync_wrapper(*given: Any, **named: Any) -> Any:
         check(given, named)
         return method(*given, **named)
 
-    return returns
+    return sync_wrapper

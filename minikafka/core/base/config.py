@@ -81,41 +81,43 @@ _CACHED_COUNT = 256
 """The number of cached configs. The brokers of later tests mostly have the same configs."""
 
 
-def _check_together(value: _Value) -> None:
+def _check_consistency(value: _Value) -> None:
     """Check the configs in `TOGETHER`; `value` returns any config of the broker.
 
     Raises:
         ConfigError: two configs contradict each other.
     """
-    if _number(value, _JITTER) < 0:
+    if _int_value(value, _JITTER) < 0:
         raise ConfigError(f"requirement failed: {_JITTER} must be greater than or equal to 0")
-    cleaners = _number(value, _CLEANERS)
+    cleaners = _int_value(value, _CLEANERS)
     if cleaners == 0:
         raise ConfigError("/ by zero")
-    if _number(value, _BUFFER) // cleaners <= _MIB:
+    if _int_value(value, _BUFFER) // cleaners <= _MIB:
         raise ConfigError(
             f"requirement failed: {_BUFFER} must be at least 1MB per cleaner thread."
         )
-    if 0 < _number(value, _QUEUED) < _number(value, _REQUEST):
+    if 0 < _int_value(value, _QUEUED) < _int_value(value, _REQUEST):
         raise ConfigError(
             f"requirement failed: {_QUEUED} must be larger or equal to {_REQUEST}"
         )
-    _check_directories(value)
-    _check_addresses(value)
+    _check_cordoned_log_dirs(value)
+    _check_per_ip_limits(value)
     for low, name, high in _INTERVALS:
-        if _number(value, name) > _number(value, high):
+        if _int_value(value, name) > _int_value(value, high):
             raise ConfigError(f"{name} must be less than or equal to {high}")
-        if _number(value, name) < _number(value, low):
+        if _int_value(value, name) < _int_value(value, low):
             raise ConfigError(f"{name} must be greater than or equal to {low}")
 
 
-def _check_directories(value: _Value) -> None:
+def _check_cordoned_log_dirs(value: _Value) -> None:
     """Check that cordoned.log.dirs names directories of the broker, or all with `*`."""
     directories = value("log.dirs") or value("log.dir")
     cordoned = value(_CORDONED)
     assert isinstance(cordoned, tuple)
     assert isinstance(directories, tuple)
-    missing = [each for each in cordoned if each != "*" and each not in directories]
+    missing = [
+        directory for directory in cordoned if directory != "*" and directory not in directories
+    ]
     if missing:
         raise ConfigError(
             f"requirement failed: All entries in {_CORDONED} must be present in log.dirs or "
@@ -123,7 +125,7 @@ def _check_directories(value: _Value) -> None:
         )
 
 
-def _check_addresses(value: _Value) -> None:
+def _check_per_ip_limits(value: _Value) -> None:
     items = [item for item in str(value(_OF_ADDRESSES) or "").split(",") if item]
     for item in items:
         address, _, count = item.rpartition(":")
@@ -136,14 +138,14 @@ def _check_addresses(value: _Value) -> None:
         )
 
 
-def _number(value: _Value, name: str) -> int:
+def _int_value(value: _Value, name: str) -> int:
     """Return an integer config; 0 if it is null."""
-    found = value(name)
-    return found if isinstance(found, int) else 0
+    number = value(name)
+    return number if isinstance(number, int) else 0
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
-def _broker_value(name: str, text: str | None) -> ConfigValue:
+def _parse_broker_value(name: str, text: str | None) -> ConfigValue:
     """Return the typed value of a broker config; cached, because brokers repeat the values."""
     return BROKER_KEYS[name].parse(text)
 
@@ -281,11 +283,11 @@ class BrokerConfig(Struct, frozen=True):
                 raise ConfigError(
                     f"{name} must be {node_id} for this broker, not {explicit[name]}"
                 )
-        return cls._of(tuple(explicit.items()), release)
+        return cls._parse_cached(tuple(explicit.items()), release)
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def _of(cls, explicit: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
+    def _parse_cached(cls, explicit: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
         values: dict[str, Any] = dict(_BROKER_DEFAULTS)
         for name, text in explicit:
             key = BROKER_KEYS.get(name) or OWN_KEYS.get(name)
@@ -295,7 +297,7 @@ class BrokerConfig(Struct, frozen=True):
             if key.attribute in values:
                 values[key.attribute] = value
         config = cls(explicit=MappingProxyType(dict(explicit)), release=release, **values)
-        config._check_together()
+        config._check_consistency()
         return config
 
     def with_overrides(self, overrides: Mapping[str, str | int | float | bool]) -> BrokerConfig:
@@ -303,7 +305,7 @@ class BrokerConfig(Struct, frozen=True):
         changed = {name: config_text(value) for name, value in overrides.items()}
         if not changed:
             return self
-        copy = self._of(tuple({**self.explicit, **changed}.items()), self.release)
+        copy = self._parse_cached(tuple({**self.explicit, **changed}.items()), self.release)
         return replace(copy, first_release=self.first_release) if self.first_release else copy
 
     def text(self, name: str) -> str | None:
@@ -313,7 +315,7 @@ class BrokerConfig(Struct, frozen=True):
 
     def value(self, name: str) -> ConfigValue:
         """Return the typed value of any config of Kafka 4.4, by Kafka's name."""
-        return _broker_value(name, self.text(name))
+        return _parse_broker_value(name, self.text(name))
 
     def get_int(self, name: str) -> int:
         """Return the value of an integer config that has a default."""
@@ -341,11 +343,11 @@ class BrokerConfig(Struct, frozen=True):
             text = self.text(synonym.name)
             if text is not None:
                 unlimited = name == "retention.ms" and int(text) < 0
-                return "-1" if unlimited else _scaled(text, synonym.factor)
+                return "-1" if unlimited else _multiply_number_text(text, synonym.factor)
         key = TOPIC_KEYS.get(name) or FORMER_TOPIC_KEYS[name]
         return key.default
 
-    def _check_together(self) -> None:
+    def _check_consistency(self) -> None:
         """Check what the type and range of a single config cannot express."""
         if self.replica_fetch_wait_max_ms > self.replica_lag_time_max_ms:
             raise ConfigError(
@@ -367,7 +369,7 @@ class BrokerConfig(Struct, frozen=True):
 
             authorizer_config(self.explicit)
         if not TOGETHER.isdisjoint(self.explicit):
-            _check_together(self.value)
+            _check_consistency(self.value)
 
 
 class LogConfig(Struct, frozen=True):
@@ -424,11 +426,11 @@ class LogConfig(Struct, frozen=True):
         Raises:
             ConfigError: a name is no topic config, or a value is invalid.
         """
-        return cls._of(broker, tuple((topic_overrides or {}).items()))
+        return cls._parse_cached(broker, tuple((topic_overrides or {}).items()))
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def _of(
+    def _parse_cached(
         cls, broker: BrokerConfig, topic_overrides: tuple[tuple[str, str], ...]
     ) -> LogConfig:
         overrides = dict(topic_overrides)
@@ -471,7 +473,7 @@ class LogConfig(Struct, frozen=True):
         return self.message_timestamp_type == "LogAppendTime"
 
 
-def _scaled(text: str, factor: int) -> str:
+def _multiply_number_text(text: str, factor: int) -> str:
     """Multiply a number in text form."""
     return text if factor == 1 else str(int(text) * factor)
 

@@ -36,7 +36,7 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
 
         client_listeners(new.explicit)
     try:
-        _check_pools(old, new)
+        _check_thread_pool_resize(old, new)
         _check_local_retention(new, "ms", new.topic_default("retention.ms"))
         _check_local_retention(new, "bytes", new.topic_default("retention.bytes"))
         for name in ("max.connections", "max.connection.creation.rate"):
@@ -49,7 +49,7 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
         ) from None
 
 
-def _check_pools(old: BrokerConfig, new: BrokerConfig) -> None:
+def _check_thread_pool_resize(old: BrokerConfig, new: BrokerConfig) -> None:
     """Check that a number of threads at most doubles and at most halves."""
     for name in _POOLS:
         before = old.get_int(name)
@@ -82,19 +82,21 @@ def _check_local_retention(config: BrokerConfig, unit: str, retention_text: str 
     name = f"log.local.retention.{unit}"
     local = config.get_int(name)
     if retention > -1 and local == -1:
-        raise _refusal(
+        raise _invalid_value_error(
             name, local, f"not be -1 as log.retention.{unit} value is set as {retention}."
         )
     if retention > -1 and local > retention:
-        raise _refusal(
+        raise _invalid_value_error(
             name, local, f"not be more than log.retention.{unit} property value: {retention}"
         )
     bound = retention if local == -2 else local
     lag_name = f"log.remote.copy.lag.{unit}"
     lag = config.get_int(lag_name)
     if lag > 0 and 0 <= bound < lag:
-        raise _refusal(lag_name, lag, f"not exceed {name} (effective value: {bound})")
+        raise _invalid_value_error(
+            lag_name, lag, f"not exceed {name} (effective value: {bound})"
+        )
 
 
-def _refusal(name: str, value: int, reason: str) -> ConfigError:
+def _invalid_value_error(name: str, value: int, reason: str) -> ConfigError:
     return ConfigError(f"Invalid value {value} for configuration {name}: Value must {reason}")

@@ -86,21 +86,21 @@ def resolve_group_config(
     Raises:
         ConfigError: a name is no group config, or a value is invalid.
     """
-    return _resolve(broker, tuple(overrides.items()))
+    return _resolve_cached(broker, tuple(overrides.items()))
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
-def _resolve(
+def _resolve_cached(
     broker: BrokerConfig, overrides: tuple[tuple[str, str], ...]
 ) -> Mapping[str, ConfigValue]:
-    given = _parsed(dict(overrides))
+    given = _parse_overrides(dict(overrides))
     values: dict[str, ConfigValue] = {}
     for name, key in GROUP_KEYS.items():
         if name not in given:
             values[name] = key.parse(group_default(broker, name))
             continue
         value = given[name]
-        low, high = _bounds(broker, name)
+        low, high = _allowed_bounds(broker, name)
         if isinstance(value, int) and low is not None:
             value = max(value, low)
         if isinstance(value, int) and high is not None:
@@ -121,10 +121,10 @@ def duration_ms(reset: str) -> int | None:
     ... )
     (93600000, 500, None)
     """
-    found = _BY_DURATION.fullmatch(reset)
-    if found is None:
+    match = _BY_DURATION.fullmatch(reset)
+    if match is None:
         return None
-    parts = zip(found.groups(), _UNITS_MS, strict=True)
+    parts = zip(match.groups(), _UNITS_MS, strict=True)
     return sum(int(float(number) * unit) for number, unit in parts if number is not None)
 
 
@@ -135,9 +135,9 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
         ConfigError: a name is no group config, a value is invalid or outside the bounds of the
             broker, or two values contradict each other.
     """
-    given = _parsed(overrides)
+    given = _parse_overrides(overrides)
     for name, value in given.items():
-        _check_bounds(name, value, *_bounds(broker, name))
+        _check_bounds(name, value, *_allowed_bounds(broker, name))
     assignors = broker.value("group.streams.assignors")
     if (
         _ASSIGNOR in given
@@ -153,7 +153,7 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
         interval = f"{kind}.heartbeat.interval.ms"
         if session in given or interval in given:
             times = [
-                _int(given.get(name, broker.value(f"group.{name}")))
+                _as_int(given.get(name, broker.value(f"group.{name}")))
                 for name in (session, interval)
             ]
             if times[0] <= times[1]:
@@ -162,7 +162,7 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
         raise ConfigError(f"{_DEAD_LETTERS}: DLQ topic name must not start with '__'")
 
 
-def _parsed(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
+def _parse_overrides(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
     for name in overrides:
         if name not in GROUP_KEYS:
             raise ConfigError(f"Unknown group config name: {name}")
@@ -179,12 +179,12 @@ def _parsed(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
     return {name: GROUP_KEYS[name].parse(text) for name, text in overrides.items()}
 
 
-def _bounds(broker: BrokerConfig, name: str) -> tuple[int | None, int | None]:
+def _allowed_bounds(broker: BrokerConfig, name: str) -> tuple[int | None, int | None]:
     """Return the least and the greatest value that a broker allows; None for no bound."""
     kind, _, rest = name.partition(".")
     rest = rest.removeprefix("num.")
     names = (f"group.{kind}.min.{rest}", f"group.{kind}.max.{rest}")
-    low, high = (broker.get_int(each) if each in BROKER_KEYS else None for each in names)
+    low, high = (broker.get_int(key) if key in BROKER_KEYS else None for key in names)
     return low, high
 
 
@@ -200,6 +200,6 @@ def _check_bounds(name: str, value: ConfigValue, low: int | None, high: int | No
     raise ConfigError(f"{name} must be in the range {low} to {high} inclusive.")
 
 
-def _int(value: ConfigValue) -> int:
+def _as_int(value: ConfigValue) -> int:
     assert isinstance(value, int)
     return value

@@ -117,13 +117,13 @@ class ConfigKey(Struct, frozen=True):
         """
         if text is None:
             return None
-        value = self._typed(text)
-        if isinstance(value, tuple) and self._lists_differ:
+        value = self._convert_to_type(text)
+        if isinstance(value, tuple) and self._requires_unique_items:
             single = tuple(dict.fromkeys(value))
             if exact and single != value:
                 raise ConfigError(f"Configuration '{self.name}' values must not be duplicated.")
             value = single
-        self._check(value)
+        self._check_value(value)
         return value
 
     def default_value(self) -> ConfigValue:
@@ -131,46 +131,48 @@ class ConfigKey(Struct, frozen=True):
         return self.parse(self.default)
 
     @property
-    def _lists_differ(self) -> bool:
+    def _requires_unique_items(self) -> bool:
         """True if the items of this list must be different and not empty."""
         return self.valid.endswith("unique") or "in:" in self.valid
 
-    def _typed(self, given: str) -> ConfigValue:
+    def _convert_to_type(self, given: str) -> ConfigValue:
         text = given.strip()
         if self.type in _BITS:
-            return self._integer(text)
+            return self._parse_integer(text)
         if self.type is ConfigType.BOOLEAN:
             if text.lower() not in ("true", "false"):
-                raise self._refusal(given, "Expected value to be either true or false")
+                raise self._invalid_value_error(
+                    given, "Expected value to be either true or false"
+                )
             return text.lower() == "true"
         if self.type is ConfigType.DOUBLE:
-            return self._double(text)
+            return self._parse_double(text)
         if self.type is ConfigType.LIST:
             return tuple(item.strip() for item in text.split(",")) if text else ()
         return text
 
-    def _double(self, text: str) -> float:
-        found = re.fullmatch(_DOUBLE, text) if len(text) <= _DIGITS_MAX else None
-        if found is None:
-            raise self._refusal(text, "Not a number of type DOUBLE")
+    def _parse_double(self, text: str) -> float:
+        match = re.fullmatch(_DOUBLE, text) if len(text) <= _DIGITS_MAX else None
+        if match is None:
+            raise self._invalid_value_error(text, "Not a number of type DOUBLE")
         try:
-            return float.fromhex(found[3]) if found[3] else float(found[1] or found[2])
+            return float.fromhex(match[3]) if match[3] else float(match[1] or match[2])
         except OverflowError:
             return -math.inf if text.startswith("-") else math.inf
 
-    def _integer(self, text: str) -> int:
+    def _parse_integer(self, text: str) -> int:
         limit = 1 << (_BITS[self.type] - 1)
         digits = text[1:] if text[:1] in ("+", "-") else text
         # int() accepts underscores and spaces, Java's parser does not.
         if digits.isdecimal() and len(digits) <= _DIGITS_MAX and -limit <= int(text) < limit:
             return int(text)
-        raise self._refusal(text, f"Not a number of type {self.type.name}")
+        raise self._invalid_value_error(text, f"Not a number of type {self.type.name}")
 
-    def _check(self, value: ConfigValue) -> None:
+    def _check_value(self, value: ConfigValue) -> None:
         rule = self.valid
         if not rule:
             return
-        if isinstance(value, tuple) and self._lists_differ:
+        if isinstance(value, tuple) and self._requires_unique_items:
             self._check_items(value, rule)
         elif ".." in rule and isinstance(value, (int, float)):
             self._check_range(value, rule)
@@ -188,13 +190,13 @@ class ConfigKey(Struct, frozen=True):
         low, high = bounds.split("..")
         if special:
             if value != float(special) and not float(low) <= value <= float(high):
-                raise self._refusal(
+                raise self._invalid_value_error(
                     value, f"Value must be between {low} and {high} or equal to {special}"
                 )
         elif value < float(low):
-            raise self._refusal(value, f"Value must be at least {low}")
+            raise self._invalid_value_error(value, f"Value must be at least {low}")
         elif high and value > float(high):
-            raise self._refusal(value, f"Value must be no more than {high}")
+            raise self._invalid_value_error(value, f"Value must be no more than {high}")
 
     def _check_items(self, value: tuple[str, ...], rule: str) -> None:
         choices = rule.partition("in:")[2].replace(",", ", ")
@@ -215,7 +217,9 @@ class ConfigKey(Struct, frozen=True):
         wanted = str(value).upper() if any_case else str(value)
         if wanted not in choices:
             hint = " (case insensitive)" if any_case else ""
-            raise self._refusal(value, f"String must be one of{hint}: {', '.join(choices)}")
+            raise self._invalid_value_error(
+                value, f"String must be one of{hint}: {', '.join(choices)}"
+            )
 
     def _check_replicas(self, value: tuple[str, ...]) -> None:
         if value in ((), ("*",)):
@@ -223,13 +227,13 @@ class ConfigKey(Struct, frozen=True):
         for item in value:
             partition, colon, broker = item.partition(":")
             if item and not (colon and partition.isdecimal() and broker.isdecimal()):
-                raise self._refusal(
+                raise self._invalid_value_error(
                     f"[{', '.join(value)}]",
                     f"{self.name} must be the literal '*' or a list of replicas in the following "
                     "format: [partitionId]:[brokerId],[partitionId]:[brokerId],...",
                 )
 
-    def _refusal(self, value: object, reason: str) -> ConfigError:
+    def _invalid_value_error(self, value: object, reason: str) -> ConfigError:
         value = double_text(value) if isinstance(value, float) else value
         return ConfigError(f"Invalid value {value} for configuration {self.name}: {reason}")
 

@@ -50,39 +50,45 @@ def client_listeners(
     """
     if not any(name in given for name in LISTENER_CONFIGS):
         return ()
-    listeners = _listeners(given)
-    names = [each.name for each in listeners]
-    roles = _items(given, "process.roles")
-    for_controllers = _items(given, _CONTROLLERS)
+    listeners = _parse_listeners(given)
+    names = [endpoint.name for endpoint in listeners]
+    roles = _config_list(given, "process.roles")
+    for_controllers = _config_list(given, _CONTROLLERS)
     if _LISTENERS in given:
         _check_roles(roles, names, for_controllers)
     for_brokers = _inter_broker_name(given)
     if roles == ["controller"]:
         return ()
-    told = {each.name: each for each in _endpoints(given, _ADVERTISED)}
-    shown = told.values() if _ADVERTISED in given else listeners
-    advertised = {each.name: each.host for each in shown if each.name not in for_controllers}
+    advertised_endpoints = {
+        endpoint.name: endpoint for endpoint in _parse_endpoints(given, _ADVERTISED)
+    }
+    shown = advertised_endpoints.values() if _ADVERTISED in given else listeners
+    advertised = {
+        endpoint.name: endpoint.host
+        for endpoint in shown
+        if endpoint.name not in for_controllers
+    }
     _check_advertised(list(advertised), names, for_brokers)
     if advertised_host is None and "0.0.0.0" in advertised.values():
         raise ConfigError(
             "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. "
             "Use a routable IP address."
         )
-    found = []
-    for each in listeners:
-        entry = told.get(each.name)
+    for_clients = []
+    for endpoint in listeners:
+        entry = advertised_endpoints.get(endpoint.name)
         listener = ClientListener(
-            each.host,
-            each.port,
+            endpoint.host,
+            endpoint.port,
             advertised_host or (entry.host if entry else None) or None,
             entry.port if entry else 0,
-            each.name,
-            each.protocol,
-            is_advertised=each.name in advertised,
+            endpoint.name,
+            endpoint.protocol,
+            is_advertised=endpoint.name in advertised,
         )
-        if each.name not in for_controllers:
-            found.append(listener)
-    return tuple(found)
+        if endpoint.name not in for_controllers:
+            for_clients.append(listener)
+    return tuple(for_clients)
 
 
 def controller_listener(given: Mapping[str, str]) -> tuple[str, int] | None:
@@ -91,21 +97,25 @@ def controller_listener(given: Mapping[str, str]) -> tuple[str, int] | None:
     Raises:
         ConfigError: the configs are malformed.
     """
-    for_controllers = _items(given, _CONTROLLERS)
-    ends = {each.name: each for each in _listeners(given)} if _LISTENERS in given else {}
+    for_controllers = _config_list(given, _CONTROLLERS)
+    ends = (
+        {endpoint.name: endpoint for endpoint in _parse_listeners(given)}
+        if _LISTENERS in given
+        else {}
+    )
     return next(
         ((ends[name].host, ends[name].port) for name in for_controllers if name in ends), None
     )
 
 
-def secured_link(given: Mapping[str, str], host: str) -> ClientListener | None:
+def secured_controller_listener(given: Mapping[str, str], host: str) -> ClientListener | None:
     """Return the first listener for controllers, at `host`, if it has TLS or SASL.
 
     Raises:
         ConfigError: the configs are malformed.
     """
-    name = next(iter(_items(given, _CONTROLLERS)), "").upper()
-    protocol = _protocols(given).get(name) if name else "PLAINTEXT"
+    name = next(iter(_config_list(given, _CONTROLLERS)), "").upper()
+    protocol = _parse_protocol_map(given).get(name) if name else "PLAINTEXT"
     if protocol is None:
         raise ConfigError(
             f"Controller listener with name {name} defined in {_CONTROLLERS} not found in "
@@ -124,9 +134,9 @@ def has_secured_listener(given: Mapping[str, str]) -> bool:
     Raises:
         ConfigError: `listener.security.protocol.map` is malformed.
     """
-    protocols = _protocols(given)
-    for_controllers = _items(given, _CONTROLLERS)
-    names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
+    protocols = _parse_protocol_map(given)
+    for_controllers = _config_list(given, _CONTROLLERS)
+    names = [item.partition(":")[0].upper() for item in _config_list(given, _LISTENERS)]
     return _LISTENERS in given and any(
         protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
     )
@@ -138,21 +148,21 @@ def listener_protocols(given: Mapping[str, str]) -> dict[str, str]:
     Raises:
         ConfigError: the configs are malformed.
     """
-    return {each.name: each.protocol for each in _listeners(given)}
+    return {endpoint.name: endpoint.protocol for endpoint in _parse_listeners(given)}
 
 
-def _text(given: Mapping[str, str], name: str) -> str:
+def _config_text(given: Mapping[str, str], name: str) -> str:
     return given.get(name, BROKER_KEYS[name].default or "")
 
 
-def _items(given: Mapping[str, str], name: str) -> list[str]:
-    return [item.strip() for item in _text(given, name).split(",") if item.strip()]
+def _config_list(given: Mapping[str, str], name: str) -> list[str]:
+    return [item.strip() for item in _config_text(given, name).split(",") if item.strip()]
 
 
-def _protocols(given: Mapping[str, str]) -> dict[str, str]:
+def _parse_protocol_map(given: Mapping[str, str]) -> dict[str, str]:
     """Return the protocol of each listener name, both in upper case."""
-    found = {}
-    for item in _items(given, _PROTOCOLS):
+    protocols = {}
+    for item in _config_list(given, _PROTOCOLS):
         name, colon, protocol = item.rpartition(":")
         if not colon:
             raise ConfigError(
@@ -162,14 +172,14 @@ def _protocols(given: Mapping[str, str]) -> dict[str, str]:
         protocol = protocol.strip()
         if protocol.upper() not in _SECURITY_PROTOCOLS:
             raise ConfigError(f"Invalid security protocol `{protocol}` defined in {_PROTOCOLS}")
-        found[name.strip().upper()] = protocol.upper()
+        protocols[name.strip().upper()] = protocol.upper()
     if _PROTOCOLS not in given:
         # Listeners for controllers are plaintext if no listener is named after another protocol.
-        for_controllers = _items(given, _CONTROLLERS)
-        names = [item.partition(":")[0].upper() for item in _items(given, _LISTENERS)]
+        for_controllers = _config_list(given, _CONTROLLERS)
+        names = [item.partition(":")[0].upper() for item in _config_list(given, _LISTENERS)]
         if not any(name in _SECURITY_PROTOCOLS[1:] for name in (*for_controllers, *names)):
-            found |= dict.fromkeys(for_controllers, "PLAINTEXT")
-    return found
+            protocols |= dict.fromkeys(for_controllers, "PLAINTEXT")
+    return protocols
 
 
 def _inter_broker_name(given: Mapping[str, str]) -> str:
@@ -179,23 +189,23 @@ def _inter_broker_name(given: Mapping[str, str]) -> str:
     """
     name = given.get(_INTER_BROKER, "").upper()
     if not name:
-        return _text(given, _INTER_BROKER_PROTOCOL)
+        return _config_text(given, _INTER_BROKER_PROTOCOL)
     if _INTER_BROKER_PROTOCOL in given:
         raise ConfigError(
             f"Only one of {_INTER_BROKER} and {_INTER_BROKER_PROTOCOL} should be set."
         )
-    if name not in _protocols(given):
+    if name not in _parse_protocol_map(given):
         raise ConfigError(
             f"Listener with name {name} defined in {_INTER_BROKER} not found in {_PROTOCOLS}."
         )
     return name
 
 
-def _endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
-    text = _text(given, config)
-    protocols = _protocols(given)
-    found = []
-    for item in _items(given, config):
+def _parse_endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
+    text = _config_text(given, config)
+    protocols = _parse_protocol_map(given)
+    endpoints = []
+    for item in _config_list(given, config):
         parts = _URI.fullmatch(item)
         reason = f"Unable to parse {item} to a broker endpoint"
         if parts is not None:
@@ -203,23 +213,23 @@ def _endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
             port = int(parts[3])
             reason = f"No security protocol defined for listener {name}"
             if name in protocols and 0 <= port <= _PORT_MAX:
-                found.append(_Endpoint(name, protocols[name], parts[2], port))
+                endpoints.append(_Endpoint(name, protocols[name], parts[2], port))
                 continue
             if name in protocols:
                 reason = f"the port must be between 0 and {_PORT_MAX}, not {port}"
         raise ConfigError(f"Error creating broker listeners from '{text}': {reason}")
-    if len(found) != len({each.name for each in found}):
+    if len(endpoints) != len({endpoint.name for endpoint in endpoints}):
         raise ConfigError(f"Each listener must have a different name, listeners: {text}")
-    return found
+    return endpoints
 
 
-def _listeners(given: Mapping[str, str]) -> list[_Endpoint]:
-    found = _endpoints(given, _LISTENERS)
-    for port in dict.fromkeys(each.port for each in found if each.port):
-        hosts = [each.host for each in found if each.port == port]
+def _parse_listeners(given: Mapping[str, str]) -> list[_Endpoint]:
+    endpoints = _parse_endpoints(given, _LISTENERS)
+    for port in dict.fromkeys(endpoint.port for endpoint in endpoints if endpoint.port):
+        hosts = [endpoint.host for endpoint in endpoints if endpoint.port == port]
         if len(hosts) > 1:
-            _check_shared_port(port, hosts, _text(given, _LISTENERS))
-    return found
+            _check_shared_port(port, hosts, _config_text(given, _LISTENERS))
+    return endpoints
 
 
 def _check_shared_port(port: int, hosts: list[str], text: str) -> None:

@@ -27,19 +27,19 @@ def unknown_configs(names: Iterable[str]) -> list[str]:
     >>> unknown_configs(["num.partitions", "log.retention.hour", "my.plugin"])
     ['log.retention.hour (did you mean log.retention.hours?)', 'my.plugin']
     """
-    found = []
+    unknown = []
     for name in names:
         if is_broker_config(name) or name.startswith("config.providers."):
             continue
         near = nearest_broker_config(name)
-        found.append(name if near is None else f"{name} (did you mean {near}?)")
-    return found
+        unknown.append(name if near is None else f"{name} (did you mean {near}?)")
+    return unknown
 
 
 def is_broker_config(name: str) -> bool:
     """Return True for a config of brokers, of one of their listeners, or of their authorizer."""
     known = name in BROKER_KEYS or name in OWN_KEYS or name in AUTHORIZER_KEYS
-    return known or _is_of_a_listener(name)
+    return known or _is_listener_config(name)
 
 
 def nearest_broker_config(name: str) -> str | None:
@@ -50,7 +50,7 @@ def nearest_broker_config(name: str) -> str | None:
     """
     if name in TOPIC_SYNONYMS:
         return TOPIC_SYNONYMS[name][0].name
-    return None if name.startswith(_REMOVED) else _nearest(name, BROKER_KEYS)
+    return None if name.startswith(_REMOVED) else _closest_name(name, BROKER_KEYS)
 
 
 def nearest_topic_config(name: str) -> str | None:
@@ -62,10 +62,10 @@ def nearest_topic_config(name: str) -> str | None:
     for topic_name, synonyms in TOPIC_SYNONYMS.items():
         if any(synonym.name == name for synonym in synonyms):
             return topic_name
-    return _nearest(name, TOPIC_KEYS)
+    return _closest_name(name, TOPIC_KEYS)
 
 
-def _is_of_a_listener(name: str) -> bool:
+def _is_listener_config(name: str) -> bool:
     """Return True for a config of one listener, such as listener.name.external.ssl.client.auth."""
     if not name.startswith(_LISTENER_PREFIX):
         return False
@@ -74,7 +74,7 @@ def _is_of_a_listener(name: str) -> bool:
     return rest in BROKER_KEYS or rest.partition(".")[2] in BROKER_KEYS
 
 
-def _nearest(name: str, known: Iterable[str]) -> str | None:
+def _closest_name(name: str, known: Iterable[str]) -> str | None:
     plain = name.strip().lower().replace("_", ".").replace("-", ".")
     names = list(known)
     if plain in names:
@@ -82,4 +82,4 @@ def _nearest(name: str, known: Iterable[str]) -> str | None:
     near = get_close_matches(plain, names, n=1, cutoff=_RESEMBLANCE)
     if near or "." not in plain:
         return near[0] if near else None
-    return next((each for each in names if each.startswith(f"{plain}.")), None)
+    return next((candidate for candidate in names if candidate.startswith(f"{plain}.")), None)

@@ -61,7 +61,7 @@ class Deferred(Generic[T]):
         return self._value  # type: ignore[return-value]  # set together with `done`
 
 
-def mapped(
+def map_deferred(
     deferred: Deferred[T],
     convert: Callable[[T], U],
     refused: Callable[[KafkaError], U] | None = None,
@@ -72,7 +72,7 @@ def mapped(
     """
     later: Deferred[U] = Deferred()
 
-    def settle(done: Deferred[T]) -> None:
+    def forward_result(done: Deferred[T]) -> None:
         try:
             value = convert(done.result())
         except BaseException as error:  # noqa: BLE001 - passed on to the listener
@@ -82,5 +82,5 @@ def mapped(
             value = refused(error)
         later.set(value)
 
-    deferred.on_done(settle)
+    deferred.on_done(forward_result)
     return later

@@ -251,7 +251,7 @@ class KafkaError(Exception):
         return self.code in RETRIABLE
 
 
-def described(code: ErrorCode) -> KafkaError:
+def default_error(code: ErrorCode) -> KafkaError:
     """Return the error with Kafka's message for its code."""
     return KafkaError(code, DEFAULT_MESSAGES[code])
 

@@ -57,15 +57,15 @@ def expand(
     '-b a:1 ${port} {dir} {other}'
     """
 
-    def value(found: re.Match[str]) -> str:
-        if found[2] in values:
-            return quote(values[found[2]], text[: found.start()])
-        if found[1] is None:
-            return found[0]
-        is_known = found[1] in (*PLACEHOLDERS, *values) or ":" in found[1]
-        return found[0] if foreign and not is_known else found[0][1:-1]
+    def substitute(match: re.Match[str]) -> str:
+        if match[2] in values:
+            return quote(values[match[2]], text[: match.start()])
+        if match[1] is None:
+            return match[0]
+        is_known = match[1] in (*PLACEHOLDERS, *values) or ":" in match[1]
+        return match[0] if foreign and not is_known else match[0][1:-1]
 
-    return _PLACEHOLDER.sub(value, text)
+    return _PLACEHOLDER.sub(substitute, text)
 
 
 def names_in(texts: Iterable[str | None]) -> list[str]:
@@ -79,7 +79,7 @@ def is_used(name: str, texts: Iterable[str | None]) -> bool:
     return name in names_in(texts)
 
 
-def argument_remarks(arguments: Sequence[str]) -> Iterator[str]:
+def placeholder_warnings(arguments: Sequence[str]) -> Iterator[str]:
     """Yield a sentence for each placeholder in inline code, and for each misspelt placeholder."""
     for previous, text in zip(["", *arguments], arguments, strict=False):
         is_code = _CODE.search(text) and any(map(_CODE_OPTION.match, (f"{previous} ", text)))
@@ -108,15 +108,15 @@ def check_placeholders(
     Raises:
         ValueError: with the nearest placeholder.
     """
-    for found in _PLACEHOLDER.finditer(text):
-        name = found[2]
+    for match in _PLACEHOLDER.finditer(text):
+        name = match[2]
         if name is None or name in known:
             continue
         near = get_close_matches(name.lower(), known, 1, _NEAR)
         if foreign and not near and not re.fullmatch(rf"([\w.-]+=)?\{{{name}\}}", text):
             continue
         names = near or known
-        offered = ", ".join(f"{{{each}}}" for each in names)
+        offered = ", ".join(f"{{{candidate}}}" for candidate in names)
         raise ValueError(
             f"{where} has the unknown placeholder {{{name}}}: use {offered}, "
             f"or write {{{{{name}}}}} to keep the braces"

@@ -46,5 +46,7 @@ def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
     """
     from javaproperties import loads  # only if the option is given
 
-    found = loads(decoded_text(data))
-    return {name: value.strip() if trim else value for name, value in found.items() if name}
+    properties = loads(decoded_text(data))
+    return {
+        name: value.strip() if trim else value for name, value in properties.items() if name
+    }

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, described, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error, invalid_request
 from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.metadata.controller_commands import (
     Charge,
@@ -78,7 +78,7 @@ def _find(image: MetadataImage, ref: TopicRef, count: int) -> TopicImage:
         raise invalid_request("Duplicate topic id." if has_id else "Duplicate topic name.")
     topic = image.topic_by_id(ref.topic_id) if ref.name is None else image.topics.get(ref.name)
     if topic is None:
-        raise described(
+        raise default_error(
             ErrorCode.UNKNOWN_TOPIC_ID if has_id else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
         )
     return topic

@@ -13,7 +13,7 @@ from itertools import islice
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import TopicId
 from minikafka.core.metadata.controller_commands import (
     ElectionResult,
@@ -118,7 +118,7 @@ def elect_leaders(
     for topic, number in existing if every else command.partitions or ():
         try:
             if (topic, number) in done:
-                raise described(ErrorCode.ELECTION_NOT_NEEDED)
+                raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
             done[topic, number] = None
             records.append(_elect(image, topic, number, command.election_type))
         except KafkaError as error:
@@ -142,13 +142,13 @@ def _elect(
         )
     preferred = election_type == ElectionType.PREFERRED
     if not _is_needed(found.partitions[number], preferred=preferred):
-        raise described(ErrorCode.ELECTION_NOT_NEEDED)
+        raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
     record = change_in(image, found, number, unclean=not preferred, preferred=preferred)
     if record is not None:
         return record
     if preferred:
-        raise described(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
-    raise described(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
+        raise default_error(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
+    raise default_error(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
 
 
 def preferred_elections(image: MetadataImage) -> list[PartitionChanged]:

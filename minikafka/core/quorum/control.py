@@ -25,7 +25,7 @@ from minikafka.core.wire.field_codecs import (
     SHORT,
     STRING,
     array_of,
-    converted,
+    converting_codec,
     tuple_of,
 )
 from minikafka.core.wire.primitives import FrameError
@@ -33,8 +33,8 @@ from minikafka.core.wire.record_reader import RecordReader
 
 _KEY = struct.Struct(">hh")
 _VOTER_IDS = array_of(tuple_of(INT))
-_ENDPOINT = converted(tuple_of(STRING, STRING, PORT), tuple, Endpoint._make)
-_VOTER = converted(
+_ENDPOINT = converting_codec(tuple_of(STRING, STRING, PORT), tuple, Endpoint._make)
+_VOTER = converting_codec(
     tuple_of(INT, ID, array_of(_ENDPOINT), tuple_of(SHORT, SHORT)),
     lambda voter: (*voter, (0, 1)),  # the supported versions of kraft.version
     lambda fields: Voter._make(fields[:3]),

@@ -59,20 +59,20 @@ _pack_prefix = _PREFIX.pack_into
 _unpack_length = _LENGTH.unpack_from
 
 
-def _function() -> Callable[[memoryview | bytes], int]:
+def _load_crc32c() -> Callable[[memoryview | bytes], int]:
     package = find_spec("crc32c")
-    places = None if package is None else package.submodule_search_locations
-    found = PathFinder.find_spec("crc32c._crc32c", places)
-    if found is None or found.loader is None:  # another version of the library
+    search_path = None if package is None else package.submodule_search_locations
+    spec = PathFinder.find_spec("crc32c._crc32c", search_path)
+    if spec is None or spec.loader is None:  # another version of the library
         from crc32c import crc32c as whole
 
         return whole
-    extension = module_from_spec(found)
-    found.loader.exec_module(extension)
+    extension = module_from_spec(spec)
+    spec.loader.exec_module(extension)
     return cast("Callable[[memoryview | bytes], int]", extension.crc32c)
 
 
-crc32c = _function()
+crc32c = _load_crc32c()
 
 
 class Batch:

@@ -83,7 +83,7 @@ def build_batch(
         base_sequence,
         len(records),
     )
-    return _assemble(header, stored)
+    return _assemble_batch(header, stored)
 
 
 def recompress(batch: Batch, codec: Codec) -> Batch:
@@ -113,7 +113,7 @@ def recompress(batch: Batch, codec: Codec) -> Batch:
         batch.base_sequence,
         batch.record_count,
     )
-    return _assemble(header, stored)
+    return _assemble_batch(header, stored)
 
 
 def keep_records(
@@ -141,7 +141,9 @@ def keep_records(
         base_timestamp_ms = delete_horizon_ms
     else:
         base_timestamp_ms = records[0].timestamp_ms if records else now_timestamp_ms
-    max_timestamp_ms = max((each.timestamp_ms for each in records), default=now_timestamp_ms)
+    max_timestamp_ms = max(
+        (record.timestamp_ms for record in records), default=now_timestamp_ms
+    )
     if batch.uses_log_append_time:
         max_timestamp_ms = batch.max_timestamp_ms
     body = bytearray()
@@ -164,10 +166,10 @@ def keep_records(
         batch.base_sequence,
         len(records),
     )
-    return _assemble(header, stored)
+    return _assemble_batch(header, stored)
 
 
-def _assemble(header: Iterable[int], stored: bytes | bytearray) -> Batch:
+def _assemble_batch(header: Iterable[int], stored: bytes | bytearray) -> Batch:
     buffer = bytearray(HEADER.pack(*header))
     buffer += stored
     crc = crc32c(memoryview(buffer)[ATTRIBUTES_POSITION:])

@@ -77,7 +77,7 @@ def compress(codec: Codec, data: _Bytes) -> bytes:
         return _compress_xerial(memoryview(data))
     if codec is Codec.LZ4:
         return _compress_lz4(data)
-    return bytes(_module(codec).compress(data))
+    return bytes(_codec_module(codec).compress(data))
 
 
 def decompress(codec: Codec, data: _Bytes, bytes_max: int | None = None) -> memoryview:
@@ -110,7 +110,7 @@ def decompress(codec: Codec, data: _Bytes, bytes_max: int | None = None) -> memo
 
 def _decompress(codec: Codec, data: _Bytes, bytes_max: int) -> memoryview:
     """Decompress into buffers that grow up to the limit, if the result could be larger."""
-    module = _module(codec)
+    module = _codec_module(codec)
     if len(data) * _FORMAT_RATIO[codec] <= bytes_max:
         return memoryview(module.decompress(data))
     size = _FIRST_GUESS * len(data)
@@ -125,7 +125,7 @@ def _decompress(codec: Codec, data: _Bytes, bytes_max: int) -> memoryview:
     return memoryview(buffer)[: module.decompress_into(data, buffer)]
 
 
-def _module(codec: Codec) -> _Module:
+def _codec_module(codec: Codec) -> _Module:
     # Importing cramjam takes several milliseconds, and most clusters never read the records.
     import cramjam
 
@@ -141,14 +141,14 @@ def _decompression_error() -> type[Exception]:
 
 def _compress_lz4(data: _Bytes) -> bytes:
     # Kafka's Java clients reject frames with linked blocks.
-    lz4 = cast("_Lz4", _module(Codec.LZ4))
+    lz4 = cast("_Lz4", _codec_module(Codec.LZ4))
     compressor = lz4.Compressor(content_checksum=False, block_linked=False)
     compressor.compress(bytes(data))  # accepts only bytes
     return bytes(compressor.finish())
 
 
 def _compress_xerial(data: memoryview) -> bytes:
-    snappy = cast("_Snappy", _module(Codec.SNAPPY))
+    snappy = cast("_Snappy", _codec_module(Codec.SNAPPY))
     parts: list[_Bytes] = [_XERIAL_HEADER]
     for position in range(0, len(data), _XERIAL_BLOCK_BYTES):
         block = bytes(snappy.compress_raw(data[position : position + _XERIAL_BLOCK_BYTES]))
@@ -174,7 +174,7 @@ def _decompress_snappy(data: memoryview, bytes_max: int) -> memoryview:
 
 
 def _decompress_block(data: memoryview, bytes_max: int) -> _Bytes:
-    snappy = cast("_Snappy", _module(Codec.SNAPPY))
+    snappy = cast("_Snappy", _codec_module(Codec.SNAPPY))
     size = snappy.decompress_raw_len(data)
     if size > bytes_max:
         raise ValueError(f"a block of {size} bytes is too large")

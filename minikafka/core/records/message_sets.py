@@ -46,13 +46,13 @@ def batch_of(messages: memoryview) -> Batch:
     codec = Codec.NONE
     records: list[DecodedRecord] = []
     try:
-        for message in _messages(messages):
+        for message in _decode_messages(messages):
             inner: Iterable[_Message] = (message,)
             if message.codec:
                 codec = Codec(message.codec)
-                inner = _messages(decompress(codec, message.value or b""))
+                inner = _decode_messages(decompress(codec, message.value or b""))
             records += [
-                DecodedRecord(0, each.timestamp_ms, each.key, each.value) for each in inner
+                DecodedRecord(0, entry.timestamp_ms, entry.key, entry.value) for entry in inner
             ]
     except (struct.error, IndexError, ValueError) as error:
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, f"malformed messages: {error}") from error
@@ -61,7 +61,7 @@ def batch_of(messages: memoryview) -> Batch:
     return build_batch(records, codec=codec)
 
 
-def _messages(data: memoryview) -> Iterator[_Message]:
+def _decode_messages(data: memoryview) -> Iterator[_Message]:
     """Yield the top-level messages, without the last message if it is incomplete."""
     position = 0
     while position + _PREFIX.size <= len(data):
@@ -80,13 +80,13 @@ def _messages(data: memoryview) -> Iterator[_Message]:
             start += _INT64.size
         elif magic:
             raise ValueError(f"magic {magic} in a message set")
-        key, start = _nullable(data, start)
-        value, _ = _nullable(data, start)
+        key, start = _read_nullable_bytes(data, start)
+        value, _ = _read_nullable_bytes(data, start)
         yield _Message(attributes & CODEC_MASK, timestamp_ms, key, value)
         position = end
 
 
-def _nullable(data: memoryview, position: int) -> tuple[bytes | None, int]:
+def _read_nullable_bytes(data: memoryview, position: int) -> tuple[bytes | None, int]:
     (size,) = _INT32.unpack_from(data, position)
     position += _INT32.size
     return (
@@ -114,10 +114,10 @@ def message_set(batches: Iterable[Batch], magic: int) -> bytes:
             body = _TYPE.pack(magic, 0)
             if magic:
                 body += _INT64.pack(record.timestamp_ms)
-            body += _encoded(record.key) + _encoded(record.value)
+            body += _encode_nullable_bytes(record.key) + _encode_nullable_bytes(record.value)
             out += _PREFIX.pack(record.offset, len(body) + _CRC_BYTES, crc32(body)) + body
     return bytes(out)
 
 
-def _encoded(data: bytes | None) -> bytes:
+def _encode_nullable_bytes(data: bytes | None) -> bytes:
     return _NULL if data is None else _INT32.pack(len(data)) + data

@@ -71,13 +71,13 @@ def largest_record_size(batch: Batch) -> int:
     largest = position = 0
     try:
         while position < len(data):
-            size, position = _varint(data, position)
+            size, position = _read_varint(data, position)
             if size <= 0 or position + size > len(data):
                 raise IndexError(size)
             largest = max(largest, size)
             position += size
     except IndexError as error:
-        raise _malformed(batch) from error
+        raise _malformed_error(batch) from error
     return largest
 
 
@@ -96,11 +96,11 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
     position = 0
     try:
         # The count is limited by the size, so that a forged count cannot cause a long loop.
-        for _ in range(_plausible_count(batch.record_count, data)):
+        for _ in range(_validate_count(batch.record_count, data)):
             record, position = _decode_record(data, position, base_offset, base_timestamp_ms)
             records.append(record)
     except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed(batch) from error
+        raise _malformed_error(batch) from error
     if position != len(data):
         message = f"{len(data) - position} bytes after the last record of {batch!r}"
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message)
@@ -119,18 +119,18 @@ def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
     bases = (batch.base_offset, batch.base_timestamp_ms)
     position = 0
     try:
-        for done in range(0, _plausible_count(batch.record_count, data), size):
+        for done in range(0, _validate_count(batch.record_count, data), size):
             records = []
             for _ in range(min(size, batch.record_count - done)):
                 record, position = _decode_record(data, position, *bases)
                 records.append(record)
             if batch.uses_log_append_time:
                 records = [
-                    each._replace(timestamp_ms=batch.max_timestamp_ms) for each in records
+                    record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records
                 ]
             yield records
     except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed(batch) from error
+        raise _malformed_error(batch) from error
 
 
 def scan_keys(batch: Batch) -> list[RecordKey]:
@@ -144,22 +144,22 @@ def scan_keys(batch: Batch) -> list[RecordKey]:
     keys: list[RecordKey] = []
     end = 0
     try:
-        for _ in range(_plausible_count(batch.record_count, data)):
+        for _ in range(_validate_count(batch.record_count, data)):
             start = end
-            length, position = _varint(data, start)
+            length, position = _read_varint(data, start)
             end = position + length
             position += 1  # attributes
             while data[position] >= _MORE:  # timestamp delta
                 position += 1
-            offset_delta, position = _varint(data, position + 1)
-            key, position = _nullable(data, position)
+            offset_delta, position = _read_varint(data, position + 1)
+            key, position = _read_nullable_bytes(data, position)
             if position >= end:
                 raise IndexError(position)
             keys.append((key, base_offset + offset_delta, data[position] == _NULL, start))
         if end != len(data):
             raise IndexError(end)
     except IndexError as error:
-        raise _malformed(batch) from error
+        raise _malformed_error(batch) from error
     return keys
 
 
@@ -174,13 +174,13 @@ def records_at(batch: Batch, positions: Iterable[int]) -> list[DecodedRecord]:
     try:
         records = [_decode_record(data, position, *bases)[0] for position in positions]
     except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed(batch) from error
+        raise _malformed_error(batch) from error
     if batch.uses_log_append_time:
         return [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
     return records
 
 
-def _malformed(batch: Batch) -> KafkaError:
+def _malformed_error(batch: Batch) -> KafkaError:
     return KafkaError(ErrorCode.CORRUPT_MESSAGE, f"records of {batch!r} are malformed")
 
 
@@ -192,7 +192,7 @@ def _decode_record(
     Raises:
         IndexError: the record's length is wrong, or the data is too short.
     """
-    length, position = _varint(data, position)
+    length, position = _read_varint(data, position)
     end = position + length
     position += 1  # attributes of a record: unused so far
     # Most of the six numbers have one byte, so avoid a function call for each.
@@ -200,18 +200,18 @@ def _decode_record(
         timestamp_delta = _ONE_BYTE[byte]
         position = position + 1
     else:
-        timestamp_delta, position = _varint(data, position)
+        timestamp_delta, position = _read_varint(data, position)
     if (byte := data[position]) < _MORE:
         offset_delta = _ONE_BYTE[byte]
         position = position + 1
     else:
-        offset_delta, position = _varint(data, position)
+        offset_delta, position = _read_varint(data, position)
     if data[position] == _NULL:
         key = None
         position = position + 1
     else:
-        key, position = _nullable(data, position)
-    value, position = _nullable(data, position)
+        key, position = _read_nullable_bytes(data, position)
+    value, position = _read_nullable_bytes(data, position)
     headers: tuple[Header, ...] = ()
     if data[position]:
         headers, position = _decode_headers(data, position)
@@ -229,30 +229,30 @@ def _decode_record(
 
 
 def _decode_headers(data: bytes, position: int) -> tuple[tuple[Header, ...], int]:
-    count, position = _varint(data, position)
+    count, position = _read_varint(data, position)
     headers = []
-    for _ in range(_plausible_count(count, data)):
-        key, position = _nullable(data, position)
+    for _ in range(_validate_count(count, data)):
+        key, position = _read_nullable_bytes(data, position)
         if key is None:
             raise IndexError(position)
-        value, position = _nullable(data, position)
+        value, position = _read_nullable_bytes(data, position)
         headers.append(Header(key.decode(), value))
     return tuple(headers), position
 
 
-def _plausible_count(count: int, data: bytes) -> int:
+def _validate_count(count: int, data: bytes) -> int:
     if not 0 <= count <= len(data):
         raise IndexError(count)
     return count
 
 
-def _nullable(data: bytes, position: int) -> tuple[bytes | None, int]:
+def _read_nullable_bytes(data: bytes, position: int) -> tuple[bytes | None, int]:
     """Return bytes after their length, None for length -1, and the next position."""
     if (byte := data[position]) < _MORE:
         length = _ONE_BYTE[byte]
         position = position + 1
     else:
-        length, position = _varint(data, position)
+        length, position = _read_varint(data, position)
     if length < 0:
         if length == -1:
             return None, position
@@ -261,7 +261,7 @@ def _nullable(data: bytes, position: int) -> tuple[bytes | None, int]:
     return data[position:end], end
 
 
-def _varint(data: bytes, position: int) -> tuple[int, int]:
+def _read_varint(data: bytes, position: int) -> tuple[int, int]:
     """Return a zig-zag encoded number of up to 64 bits, and the next position."""
     if (byte := data[position]) < _MORE:
         return _ONE_BYTE[byte], position + 1

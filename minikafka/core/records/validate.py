@@ -107,7 +107,7 @@ def validate_produced(
             zstd before Produce 7, UNKNOWN_SERVER_ERROR for an unknown codec. `RecordsRefused` if
             Kafka would find the error while it appends.
     """
-    batch = _sent_batch(records, api_version, max_message_bytes)
+    batch = _parse_and_check_batch(records, api_version, max_message_bytes)
     attributes = batch.attributes
     count = batch.record_count
     codec = attributes & CODEC_MASK
@@ -125,7 +125,8 @@ def validate_produced(
     latest_ms = now_timestamp_ms + timestamp_after_max_ms
     # librdkafka writes 0 for records without a timestamp, and other producers leave -1.
     is_doubtful = not 0 < batch.max_timestamp_ms <= latest_ms or (
-        batch.max_timestamp_ms != batch.base_timestamp_ms and _contradicts_first(batch)
+        batch.max_timestamp_ms != batch.base_timestamp_ms
+        and _is_max_timestamp_impossible(batch)
     )
     has_limit = timestamp_before_max_ms != _LONG_MAX
     if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or has_limit:
@@ -134,7 +135,7 @@ def validate_produced(
     return batch
 
 
-def only_batch(records: memoryview | None, api_version: int) -> Batch:
+def parse_single_batch(records: memoryview | None, api_version: int) -> Batch:
     """Return the only batch of a partition in a produce request.
 
     Raises:
@@ -149,7 +150,7 @@ def only_batch(records: memoryview | None, api_version: int) -> Batch:
     batch = Batch(records[:size] if more else records)
     if api_version < _ZSTD_API_VERSION_MIN and batch.codec >= Codec.ZSTD:
         if batch.codec > Codec.ZSTD:
-            raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec(batch))
+            raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec_message(batch))
         message = f"zstd needs Produce {_ZSTD_API_VERSION_MIN} or later, not {api_version}"
         raise KafkaError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message)
     if more and batch_size(records, size) is not None:
@@ -157,9 +158,11 @@ def only_batch(records: memoryview | None, api_version: int) -> Batch:
     return batch
 
 
-def _sent_batch(records: memoryview | None, api_version: int, max_message_bytes: int) -> Batch:
+def _parse_and_check_batch(
+    records: memoryview | None, api_version: int, max_message_bytes: int
+) -> Batch:
     """Return the only batch, after a check of its magic, base offset, size and CRC."""
-    batch = only_batch(records, api_version)
+    batch = parse_single_batch(records, api_version)
     size = batch.size
     if batch.base_offset:
         message = f"base offset is {batch.base_offset}, not 0"
@@ -174,7 +177,7 @@ def _sent_batch(records: memoryview | None, api_version: int, max_message_bytes:
 
 def _header_error(batch: Batch) -> KafkaError:
     if batch.codec > Codec.ZSTD:
-        return RecordsRefused(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec(batch))
+        return RecordsRefused(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec_message(batch))
     if batch.record_count <= 0 or batch.record_count != batch.last_offset + 1:
         message = f"{batch.record_count} records in offsets 0 to {batch.last_offset}"
     elif batch.is_control:
@@ -186,7 +189,7 @@ def _header_error(batch: Batch) -> KafkaError:
     return RecordsRefused(ErrorCode.INVALID_RECORD, message)
 
 
-def _unknown_codec(batch: Batch) -> str:
+def _unknown_codec_message(batch: Batch) -> str:
     return f"unknown compression codec {batch.codec}"
 
 
@@ -200,12 +203,12 @@ def _check_sizes(batch: Batch, size_max: int) -> None:
         raise RecordsRefused(ErrorCode.INVALID_RECORD, message)
 
 
-def _contradicts_first(batch: Batch) -> bool:
+def _is_max_timestamp_impossible(batch: Batch) -> bool:
     """Return True if the largest timestamp cannot differ from the first one in this way."""
     return batch.record_count == 1 or batch.max_timestamp_ms < batch.base_timestamp_ms
 
 
-def _correct_times(batch: Batch, records: list[DecodedRecord]) -> None:
+def _correct_header_timestamps(batch: Batch, records: list[DecodedRecord]) -> None:
     """Set the largest timestamp of the records, and the timestamp type CreateTime."""
     has_append_time = batch.uses_log_append_time
     if has_append_time:
@@ -244,7 +247,7 @@ def _check_records(
             errors.append(RecordError(index, message))
             code = ErrorCode.INVALID_TIMESTAMP
     if not errors:
-        _correct_times(batch, records)
+        _correct_header_timestamps(batch, records)
         return
     if code is ErrorCode.INVALID_TIMESTAMP:
         raise RecordsRefused(code, f"{_REJECTED} due to invalid timestamp", errors)
@@ -261,7 +264,7 @@ def _timestamp_error(
 ) -> str | None:
     timestamp_ms = record.timestamp_ms
     if bounds is None or timestamp_ms == NO_TIMESTAMP:
-        # For a topic with CreateTime, `_correct_times` clears the bit afterwards.
+        # For a topic with CreateTime, `_correct_header_timestamps` clears the bit afterwards.
         return (
             "Producer should not set timestamp type to LogAppendTime"
             if append_time_bit

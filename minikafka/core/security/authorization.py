@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from enum import IntEnum
 from types import MappingProxyType
 
-from minikafka.core.base.errors import ErrorCode, KafkaError, described
+from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 
 CLUSTER_NAME = "kafka-cluster"
 """The name of the only resource with the type CLUSTER."""
@@ -96,7 +96,7 @@ _ERRORS: Mapping[ResourceType, ErrorCode] = MappingProxyType(
 
 def not_authorized(resource_type: ResourceType) -> KafkaError:
     """Return the error of a user without the permission for a resource of this type."""
-    return described(_ERRORS[resource_type])
+    return default_error(_ERRORS[resource_type])
 
 
 def operation_bits(operations: tuple[Operation, ...]) -> int:

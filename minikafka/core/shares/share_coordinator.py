@@ -21,7 +21,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, described, invalid_request
+from minikafka.core.base.errors import ErrorCode, default_error, invalid_request
 from minikafka.core.base.ids import NO_OFFSET, LeaderEpoch, Offset, TopicId
 from minikafka.core.shares.share_state_records import (
     ShareKey,
@@ -141,7 +141,7 @@ class ShareCoordinator:
         _check_epoch(state_epoch, "state")
         former = self._shares.get(key)
         if former is not None and state_epoch < former.state_epoch:
-            raise described(ErrorCode.FENCED_STATE_EPOCH)
+            raise default_error(ErrorCode.FENCED_STATE_EPOCH)
         self._check_exists(key)
         stored = StoredShare(
             0 if former is None else former.snapshot_epoch + 1,
@@ -172,14 +172,14 @@ class ShareCoordinator:
             )
         self._check_leader(key, command.leader_epoch)
         if command.state_epoch < share.state_epoch:
-            raise described(ErrorCode.FENCED_STATE_EPOCH)
+            raise default_error(ErrorCode.FENCED_STATE_EPOCH)
         self._check_exists(key)
         record = self._record(share, command, now, share.leader_epoch)
         return Decision((record,), None)
 
     def _check_leader(self, key: ShareKey, leader_epoch: LeaderEpoch) -> None:
         if leader_epoch < self._leader_epochs[key]:
-            raise described(ErrorCode.FENCED_LEADER_EPOCH)
+            raise default_error(ErrorCode.FENCED_LEADER_EPOCH)
 
     def _record(
         self, share: StoredShare, command: WriteShare, now: Moment, leader_epoch: LeaderEpoch
@@ -258,7 +258,7 @@ class ShareCoordinator:
 
     def _check_exists(self, key: ShareKey) -> None:
         if not self._exists(key.topic_id, key.partition):
-            raise described(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+            raise default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 
 def _check_partition(key: ShareKey) -> None:

@@ -23,7 +23,7 @@ from minikafka.core.wire.field_codecs import (
     SHORT,
     TaggedField,
     array_of,
-    converted,
+    converting_codec,
     struct_of,
     tuple_of,
 )
@@ -89,7 +89,9 @@ class ShareUpdate(Struct, frozen=True):
 
 ShareRecord: TypeAlias = ShareSnapshot | ShareUpdate
 
-_BATCHES = array_of(converted(tuple_of(LONG, LONG, BYTE, SHORT), tuple, StateBatch._make))
+_BATCHES = array_of(
+    converting_codec(tuple_of(LONG, LONG, BYTE, SHORT), tuple, StateBatch._make)
+)
 # Records before Kafka 4.2 do not have the count.
 _COUNT = TaggedField(0, INT, omitted=-1)
 _SNAPSHOT_VALUE = struct_of(

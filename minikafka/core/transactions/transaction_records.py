@@ -19,7 +19,7 @@ from minikafka.core.transactions.metadata import (
     TransactionMetadata,
     TransactionState,
 )
-from minikafka.core.wire.field_codecs import NO_TAGS, tags_bytes
+from minikafka.core.wire.field_codecs import NO_TAGS, encode_tagged_fields
 from minikafka.core.wire.primitives import (
     INT16,
     INT32,
@@ -85,7 +85,7 @@ def _tags(known: TransactionMetadata) -> bytes:
         tags[_NEXT_ID] = INT64.pack(known.next_producer_id)
     if known.client_transaction_version:
         tags[_CLIENT_VERSION] = INT16.pack(known.client_transaction_version)
-    return tags_bytes(tags)
+    return encode_tagged_fields(tags)
 
 
 def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRecord | None:

@@ -25,7 +25,7 @@ class BrokerMessage:
     def __init__(self, shape: Mapping[str, object], build: Callable[[], Any]) -> None:
         self._build = build
         for name, value in shape.items():
-            self.__dict__[name] = _member(name, value, build)
+            self.__dict__[name] = _wrap_field(name, value, build)
 
     def __repr__(self) -> str:
         return repr(self._build())
@@ -41,17 +41,19 @@ class BrokerMessage:
         return self._build()
 
 
-def _member(name: str, value: object, build: Callable[[], Any]) -> Any:
+def _wrap_field(name: str, value: object, build: Callable[[], Any]) -> Any:
     if isinstance(value, Mapping):
         return BrokerMessage(value, lambda: getattr(build(), name))
     if isinstance(value, list | tuple):
-        return tuple(_item(name, index, item, build) for index, item in enumerate(value))
+        return tuple(
+            _wrap_array_item(name, index, item, build) for index, item in enumerate(value)
+        )
     if name.endswith("error_code") and isinstance(value, int):
         return ErrorCode(value)  # as in an entity, it has a `value`
     return None if value == ZERO_ID else value
 
 
-def _item(name: str, index: int, item: object, build: Callable[[], Any]) -> Any:
+def _wrap_array_item(name: str, index: int, item: object, build: Callable[[], Any]) -> Any:
     if isinstance(item, Mapping):
         return BrokerMessage(item, lambda: getattr(build(), name)[index])
     return item

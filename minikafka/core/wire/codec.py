@@ -64,7 +64,7 @@ class _HandWritten(NamedTuple):
 
 
 @cache
-def _hand_written(api_key: int) -> _HandWritten | None:
+def _hand_written_codec(api_key: int) -> _HandWritten | None:
     """Return the hand-written functions of an API, or None. Each module loads with its first use."""
     if api_key == ApiKey.PRODUCE:
         from minikafka.core.wire import produce_codec
@@ -89,14 +89,14 @@ def _hand_written(api_key: int) -> _HandWritten | None:
 
 # Brokers of one process exchange objects, so the first client loads the codecs.
 @cache
-def _reader(schema: EntityClass) -> Callable[[memoryview, int], tuple[Any, int]]:
+def _cached_reader(schema: EntityClass) -> Callable[[memoryview, int], tuple[Any, int]]:
     from minikafka.core.wire.struct_reader import struct_reader
 
     return struct_reader(schema)
 
 
 @cache
-def _writer(schema: EntityClass) -> Callable[[bytearray, Any], None]:
+def _cached_writer(schema: EntityClass) -> Callable[[bytearray, Any], None]:
     from minikafka.core.wire.struct_writer import struct_writer
 
     return struct_writer(schema)
@@ -140,7 +140,7 @@ def decode_header(frame: memoryview) -> RequestHeader:
     except _MALFORMED as error:
         raise FrameError(f"malformed request header: {error}") from error
     if position > len(frame):
-        raise _too_short(frame, position, "request header")
+        raise _short_frame_error(frame, position, "request header")
     return RequestHeader(api_key, api_version, correlation_id, client_id, position)
 
 
@@ -159,16 +159,16 @@ def decode_request(api_key: int, version: int, frame: memoryview, position: int)
     row = SERVED.get(api_key)
     if row is None or not row.min <= version <= row.max:
         raise UnsupportedVersion(f"api key {api_key} version {version} is not served")
-    by_hand = _hand_written(api_key)
+    by_hand = _hand_written_codec(api_key)
     try:
         if by_hand is not None:
             request, end = by_hand.decode_request(version, frame, position)
         else:
-            request, end = _reader(request_class(api_key, version))(frame, position)
+            request, end = _cached_reader(request_class(api_key, version))(frame, position)
     except _MALFORMED as error:
         raise FrameError(f"malformed request {api_key} version {version}: {error}") from error
     if end > len(frame):
-        raise _too_short(frame, end, f"request {api_key} version {version}")
+        raise _short_frame_error(frame, end, f"request {api_key} version {version}")
     return request
 
 
@@ -182,7 +182,7 @@ def decode_response(api_key: int, version: int, frame: memoryview) -> tuple[int,
     row = SERVED.get(api_key)
     if row is None or not row.min <= version <= row.max:
         raise UnsupportedVersion(f"api key {api_key} version {version} is not served")
-    by_hand = _hand_written(api_key)
+    by_hand = _hand_written_codec(api_key)
     try:
         (correlation_id,) = _CORRELATION_ID.unpack_from(frame)
         position = 4
@@ -194,15 +194,15 @@ def decode_response(api_key: int, version: int, frame: memoryview) -> tuple[int,
         if by_hand is not None:
             response, end = by_hand.decode_response(version, frame, position)
         else:
-            response, end = _reader(response_class(api_key, version))(frame, position)
+            response, end = _cached_reader(response_class(api_key, version))(frame, position)
     except _MALFORMED as error:
         raise FrameError(f"malformed response {api_key} version {version}: {error}") from error
     if end > len(frame):
-        raise _too_short(frame, end, f"response {api_key} version {version}")
+        raise _short_frame_error(frame, end, f"response {api_key} version {version}")
     return correlation_id, response
 
 
-def _too_short(frame: memoryview, end: int, what: str) -> FrameError:
+def _short_frame_error(frame: memoryview, end: int, what: str) -> FrameError:
     # A slice beyond the end of the frame is shorter than requested, and raises nothing.
     return FrameError(f"{what} is {end - len(frame)} bytes longer than its frame")
 
@@ -214,7 +214,7 @@ def encode_response(
 
     Stored batches of a Fetch response are returned as views, not copied.
     """
-    by_hand = _hand_written(api_key)
+    by_hand = _hand_written_codec(api_key)
     if by_hand is not None:
         body = by_hand.encode_response(version, response)
     else:
@@ -224,25 +224,27 @@ def encode_response(
         start = _FLEXIBLE_RESPONSE_START.pack(size + 5, correlation_id, 0)
     else:
         start = _RESPONSE_START.pack(size + 4, correlation_id)
-    return _headed(start, body)
+    return _prepend_header(start, body)
 
 
 def encode_request(
     api_key: int, version: int, correlation_id: int, client_id: str | None, request: Any
 ) -> list[Buffer]:
     """Encode a request with its length; return buffers to send one after the other."""
-    by_hand = _hand_written(api_key)
+    by_hand = _hand_written_codec(api_key)
     if by_hand is not None:
         body = by_hand.encode_request(version, request)
     else:
         body = _encode_entity(request_class(api_key, version), request)
-    client = _client(client_id, request_is_flexible(api_key, version))
+    client = _encode_client_id(client_id, request_is_flexible(api_key, version))
     size = _REQUEST_START.size - LENGTH_BYTES + len(client) + sum(map(len, body))
-    return _headed(_REQUEST_START.pack(size, api_key, version, correlation_id) + client, body)
+    return _prepend_header(
+        _REQUEST_START.pack(size, api_key, version, correlation_id) + client, body
+    )
 
 
 @lru_cache(maxsize=64)
-def _client(client_id: str | None, flexible: bool) -> bytes:
+def _encode_client_id(client_id: str | None, flexible: bool) -> bytes:
     # The end of the header, which is the same in all requests of a client.
     return legacy_string(client_id) + (b"\0" if flexible else b"")
 
@@ -256,24 +258,26 @@ def _encode_entity(schema: EntityClass, entity: Any) -> list[Buffer]:
     if body is not None:
         return [body]
     out = bytearray()
-    _writer(schema)(out, entity)
+    _cached_writer(schema)(out, entity)
     return [out]
 
 
 def encode_once(api_key: int, version: int, response: Any) -> Any:
     """Return an equal response that keeps its bytes, to send it many times."""
     schema = response_class(api_key, version)
-    kept = _keeping(schema)(**{name: getattr(response, name) for name in field_names(schema)})
+    kept = _subclass_with_encoded_body(schema)(
+        **{name: getattr(response, name) for name in field_names(schema)}
+    )
     object.__setattr__(kept, "encoded_body", _encode_entity(schema, response)[0])
     return kept
 
 
 @cache
-def _keeping(schema: EntityClass) -> Any:
+def _subclass_with_encoded_body(schema: EntityClass) -> Any:
     return type(schema.__name__, (schema,), {"__slots__": ("encoded_body",)})
 
 
-def _headed(start: bytes, body: list[Buffer]) -> list[Buffer]:
+def _prepend_header(start: bytes, body: list[Buffer]) -> list[Buffer]:
     if len(body) == 1:
         return [start + body[0]]
     body.insert(0, start)
@@ -287,6 +291,6 @@ def _headed(start: bytes, body: list[Buffer]) -> list[Buffer]:
 def preload(versions: Iterable[tuple[int, int]]) -> None:
     """Load the schemas of these (api key, version) pairs now instead of on first use."""
     for api_key, version in versions:
-        if _hand_written(api_key) is None:
-            _reader(request_class(api_key, version))
-            _writer(response_class(api_key, version))
+        if _hand_written_codec(api_key) is None:
+            _cached_reader(request_class(api_key, version))
+            _cached_writer(response_class(api_key, version))

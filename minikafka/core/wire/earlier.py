@@ -81,10 +81,10 @@ def earlier_message(api_key: int, version: int, is_request: bool) -> Any:
 
     load = load_request_schema if is_request else load_response_schema
     message = Message(api_key, version, is_request, flexible=False)
-    return _derived(message, load(api_key, oldest), "")
+    return _derive_older_struct(message, load(api_key, oldest), "")
 
 
-def _derived(message: Message, newer: Any, path: str) -> Any:
+def _derive_older_struct(message: Message, newer: Any, path: str) -> Any:
     """Return a struct as it was in an earlier version.
 
     Args:
@@ -93,15 +93,17 @@ def _derived(message: Message, newer: Any, path: str) -> Any:
     api_key, version, is_request, _ = message
     since = (_REQUEST_FIELDS if is_request else _RESPONSE_FIELDS).get(api_key, {})
     own = _OWN_FIELDS.get((api_key, version, is_request), {})
-    found: dict[str, Any] = {}
+    field_types: dict[str, Any] = {}
     for item in fields(newer):
-        place = path + item.name
-        if since.get(place, 0) <= version:
+        field_path = path + item.name
+        if since.get(field_path, 0) <= version:
             (inner, *_) = get_args(item.type) or (None,)
             is_struct = hasattr(inner, "__api_key__")
-            found[item.name] = [_derived(message, inner, f"{place}.")] if is_struct else item
-        if place in own:
-            name, kind = own[place]
-            found[name] = kind
+            field_types[item.name] = (
+                [_derive_older_struct(message, inner, f"{field_path}.")] if is_struct else item
+            )
+        if field_path in own:
+            name, kind = own[field_path]
+            field_types[name] = kind
     make = message.struct if path else message.body
-    return make(newer.__name__, **found)
+    return make(newer.__name__, **field_types)

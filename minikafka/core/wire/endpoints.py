@@ -37,18 +37,18 @@ def read_tagged_fields(buffer: memoryview, position: int) -> tuple[dict[int, int
     Only tags that Produce and Fetch define are kept, so that a frame full of tags needs no
     memory.
     """
-    found: dict[int, int] = {}
+    positions: dict[int, int] = {}
     count, position = read_uvarint(buffer, position)
     for _ in range(count):
         tag, position = read_uvarint(buffer, position)
         size, position = read_uvarint(buffer, position)
         if tag <= _TAG_MAX:
-            found[tag] = position
+            positions[tag] = position
         position += size
-    return found, position
+    return positions, position
 
 
-def leader_tag(tag: int, leader: tuple[int, int]) -> bytes:
+def encode_leader_tag(tag: int, leader: tuple[int, int]) -> bytes:
     """Encode (leader id, leader epoch) as a tagged field."""
     return bytes((tag, 9)) + INT32.pack(leader[0]) + INT32.pack(leader[1]) + b"\0"
 
@@ -58,7 +58,7 @@ def read_leader(buffer: memoryview, position: int) -> tuple[int, int]:
     return INT32.unpack_from(buffer, position)[0], INT32.unpack_from(buffer, position + 4)[0]
 
 
-def endpoints_section(endpoints: Sequence[NodeEndpoint]) -> bytes:
+def encode_endpoints(endpoints: Sequence[NodeEndpoint]) -> bytes:
     """Encode the tagged fields at the end of a response: tag 0 with the endpoints, or none."""
     if not endpoints:
         return b"\0"

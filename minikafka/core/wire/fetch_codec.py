@@ -71,7 +71,7 @@ def decode_fetch_request(
 ) -> tuple[FetchRequest, int]:
     """Decode a request body; return it and the next position."""
     if version < _FLEXIBLE:
-        return _legacy_request(version, frame, position)
+        return _decode_legacy_request(version, frame, position)
     replica_id = -1
     replica_epoch = -1
     if version < _REPLICA_STATE:
@@ -88,8 +88,8 @@ def decode_fetch_request(
     if frame[position : position + 3] == _NOTHING_NEW:
         position += 3
     else:
-        topics, position = _topics(version, by_id, frame, position)
-        forgotten, position = _forgotten(by_id, frame, position)
+        topics, position = _read_topics(version, by_id, frame, position)
+        forgotten, position = _read_forgotten_topics(by_id, frame, position)
         rack_id, position = read_compact_string(frame, position)
     cluster_id = None
     if version >= _REPLICA_STATE and frame[position : position + 3] == _REPLICA_TAGGED:
@@ -121,7 +121,7 @@ def decode_fetch_request(
     return request, position
 
 
-def _topics(
+def _read_topics(
     version: int, by_id: bool, frame: memoryview, position: int
 ) -> tuple[list[FetchTopic], int]:
     count, position = read_compact_count(frame, position)
@@ -141,7 +141,7 @@ def _topics(
             partitions.append(partition)
             position += _PARTITION_12_BYTES
             if tagged:
-                position = _partition_tags(version, partition, frame, position)
+                position = _read_partition_tags(version, partition, frame, position)
             else:
                 position += 1
         _, position = skip_tagged_fields(frame, position)
@@ -149,7 +149,7 @@ def _topics(
     return topics, position
 
 
-def _partition_tags(
+def _read_partition_tags(
     version: int, partition: FetchPartition, frame: memoryview, position: int
 ) -> int:
     tags, position = read_tagged_fields(frame, position)
@@ -160,7 +160,7 @@ def _partition_tags(
     return position
 
 
-def _forgotten(
+def _read_forgotten_topics(
     by_id: bool, frame: memoryview, position: int
 ) -> tuple[list[ForgottenTopic], int]:
     count, position = read_compact_count(frame, position)
@@ -172,19 +172,23 @@ def _forgotten(
         else:
             name, position = read_compact_string(frame, position)
         partition_count, position = read_compact_count(frame, position)
-        partitions, position = _indexes(partition_count, frame, position)
+        partitions, position = _read_partition_indexes(partition_count, frame, position)
         _, position = skip_tagged_fields(frame, position)
         topics.append(ForgottenTopic(name, topic_id, partitions))
     return topics, position
 
 
-def _indexes(count: int, frame: memoryview, position: int) -> tuple[list[int], int]:
+def _read_partition_indexes(
+    count: int, frame: memoryview, position: int
+) -> tuple[list[int], int]:
     end = position + 4 * count
     return [index for (index,) in INT32.iter_unpack(frame[position:end])], end
 
 
-def _legacy_request(version: int, frame: memoryview, position: int) -> tuple[FetchRequest, int]:
-    head = _legacy_head(version)
+def _decode_legacy_request(
+    version: int, frame: memoryview, position: int
+) -> tuple[FetchRequest, int]:
+    head = _legacy_fixed_fields_layout(version)
     replica_id, *limits = head.unpack_from(frame, position)
     request = FetchRequest(replica_id, -1, *limits)
     count, position = read_legacy_count(frame, position + head.size)
@@ -193,7 +197,7 @@ def _legacy_request(version: int, frame: memoryview, position: int) -> tuple[Fet
         partition_count, position = read_legacy_count(frame, position)
         partitions = []
         for _ in range(partition_count):
-            partition, position = _legacy_partition(version, frame, position)
+            partition, position = _read_legacy_partition(version, frame, position)
             partitions.append(partition)
         request.topics.append(FetchTopic(name, None, partitions))
     if version < 7:
@@ -202,20 +206,20 @@ def _legacy_request(version: int, frame: memoryview, position: int) -> tuple[Fet
     for _ in range(count):
         name, position = read_legacy_string(frame, position)
         partition_count, position = read_legacy_count(frame, position)
-        indexes, position = _indexes(partition_count, frame, position)
+        indexes, position = _read_partition_indexes(partition_count, frame, position)
         request.forgotten.append(ForgottenTopic(name, None, indexes))
     if version >= 11:
         request.rack_id, position = read_legacy_string(frame, position)
     return request, position
 
 
-def _legacy_head(version: int) -> Struct:
+def _legacy_fixed_fields_layout(version: int) -> Struct:
     if version >= 4:
         return _HEAD_4 if version < 7 else _HEAD_7
     return _HEAD_0 if version < 3 else _HEAD_3
 
 
-def _legacy_partition(
+def _read_legacy_partition(
     version: int, frame: memoryview, position: int
 ) -> tuple[FetchPartition, int]:
     epoch = start = -1
@@ -240,35 +244,43 @@ def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
     if flexible and not request.topics and not request.forgotten:
         # An unchanged fetch session (KIP-227): two empty arrays.
         rack = compact_bytes(request.rack_id)
-        return [_head(version, request) + b"\1\1" + rack + _request_tags(version, request)]
-    out = [_head(version, request), _count(flexible, len(request.topics))]
+        return [
+            _encode_fixed_fields(version, request)
+            + b"\1\1"
+            + rack
+            + _encode_request_tags(version, request)
+        ]
+    out = [
+        _encode_fixed_fields(version, request),
+        _encode_array_count(flexible, len(request.topics)),
+    ]
     for topic in request.topics:
         out.append((topic.topic_id or ZERO_ID).bytes if by_id else string(topic.name or ""))
-        out.append(_count(flexible, len(topic.partitions)))
-        out += [_encoded_partition(version, partition) for partition in topic.partitions]
+        out.append(_encode_array_count(flexible, len(topic.partitions)))
+        out += [_encode_partition(version, partition) for partition in topic.partitions]
         out.append(end)
     if version >= 7:
-        out.append(_count(flexible, len(request.forgotten)))
+        out.append(_encode_array_count(flexible, len(request.forgotten)))
         for gone in request.forgotten:
             out.append((gone.topic_id or ZERO_ID).bytes if by_id else string(gone.name or ""))
-            out.append(_count(flexible, len(gone.partitions)))
+            out.append(_encode_array_count(flexible, len(gone.partitions)))
             out += [INT32.pack(index) for index in gone.partitions]
             out.append(end)
     if version >= 11:
         out.append(string(request.rack_id))
     if flexible:
-        out.append(_request_tags(version, request))
+        out.append(_encode_request_tags(version, request))
     return [b"".join(out)]
 
 
-def _count(flexible: bool, count: int) -> bytes:
+def _encode_array_count(flexible: bool, count: int) -> bytes:
     return uvarint(count + 1) if flexible else INT32.pack(count)
 
 
-def _head(version: int, request: FetchRequest) -> bytes:
+def _encode_fixed_fields(version: int, request: FetchRequest) -> bytes:
     limits = request.max_wait_ms, request.min_bytes, request.max_bytes, request.isolation_level
     if version < 4:
-        return _legacy_head(version).pack(
+        return _legacy_fixed_fields_layout(version).pack(
             request.replica_id, *limits[: 2 if version < 3 else 3]
         )
     if version < 7:
@@ -279,7 +291,7 @@ def _head(version: int, request: FetchRequest) -> bytes:
     return _HEAD_15.pack(*limits, *session)
 
 
-def _encoded_partition(version: int, partition: FetchPartition) -> bytes:
+def _encode_partition(version: int, partition: FetchPartition) -> bytes:
     index = partition.index
     offset = partition.fetch_offset
     limit = partition.max_bytes
@@ -303,7 +315,7 @@ def _encoded_partition(version: int, partition: FetchPartition) -> bytes:
     return _PARTITION_12.pack(index, epoch, offset, last_epoch, start, limit, count) + tags
 
 
-def _request_tags(version: int, request: FetchRequest) -> bytes:
+def _encode_request_tags(version: int, request: FetchRequest) -> bytes:
     tags = b""
     count = 0
     if request.cluster_id is not None:

@@ -11,8 +11,8 @@ from struct import Struct
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.endpoints import (
-    endpoints_section,
-    leader_tag,
+    encode_endpoints,
+    encode_leader_tag,
     read_endpoints,
     read_leader,
     read_tagged_fields,
@@ -70,7 +70,7 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
     The views of the stored batches are buffers of their own, so that they are not copied.
     """
     if version < _FLEXIBLE:
-        return _legacy_response(version, response)
+        return _encode_legacy_response(version, response)
     head = _HEAD_7.pack(response.throttle_time_ms, response.error_code, response.session_id)
     if not response.topics and not response.node_endpoints:
         return [head + _NO_TOPICS]
@@ -95,7 +95,7 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
                     partition.preferred_read_replica,
                 )
             else:
-                current += _with_aborted(partition)
+                current += _encode_partition_with_aborted(partition)
             if partition.batches:
                 current += uvarint(partition.size + 1)
                 buffers.append(current)
@@ -106,18 +106,18 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
                 current += partition.records
             else:
                 current += b"\1"
-            current += _partition_tags(partition)
+            current += _encode_partition_tags(partition)
         current += b"\0"
-    current += b"\0" if version < _ENDPOINTS else endpoints_section(response.node_endpoints)
+    current += b"\0" if version < _ENDPOINTS else encode_endpoints(response.node_endpoints)
     buffers.append(current)
     return buffers
 
 
-def _with_aborted(partition: FetchPartitionResponse) -> bytes:
+def _encode_partition_with_aborted(partition: FetchPartitionResponse) -> bytes:
     aborted = partition.aborted_transactions or ()
     return b"".join(
         (
-            _fixed(partition),
+            _encode_fixed_fields(partition),
             uvarint(len(aborted) + 1),
             *(_ABORTED_12.pack(producer_id, offset, 0) for producer_id, offset in aborted),
             INT32.pack(partition.preferred_read_replica),
@@ -125,7 +125,7 @@ def _with_aborted(partition: FetchPartitionResponse) -> bytes:
     )
 
 
-def _fixed(partition: FetchPartitionResponse) -> bytes:
+def _encode_fixed_fields(partition: FetchPartitionResponse) -> bytes:
     return _PARTITION_5.pack(
         partition.index,
         partition.error_code,
@@ -135,7 +135,7 @@ def _fixed(partition: FetchPartitionResponse) -> bytes:
     )
 
 
-def _partition_tags(partition: FetchPartitionResponse) -> bytes:
+def _encode_partition_tags(partition: FetchPartitionResponse) -> bytes:
     diverging = partition.diverging_epoch
     leader = partition.current_leader
     snapshot = partition.snapshot_id
@@ -146,13 +146,13 @@ def _partition_tags(partition: FetchPartitionResponse) -> bytes:
     if diverging is not None and diverging != _UNKNOWN:
         tags.append(_DIVERGING_TAG.pack(0, 13, *diverging, 0))
     if leader is not None and leader != _UNKNOWN:
-        tags.append(leader_tag(1, leader))
+        tags.append(encode_leader_tag(1, leader))
     if snapshot is not None and snapshot != _UNKNOWN:
         tags.append(_SNAPSHOT_TAG.pack(2, 13, *snapshot, 0))
     return bytes((len(tags),)) + b"".join(tags)
 
 
-def _legacy_response(version: int, response: FetchResponse) -> list[Buffer]:
+def _encode_legacy_response(version: int, response: FetchResponse) -> list[Buffer]:
     buffers: list[Buffer] = []
     if version < 7:
         current = bytearray(INT32.pack(response.throttle_time_ms) if version else b"")
@@ -165,7 +165,7 @@ def _legacy_response(version: int, response: FetchResponse) -> list[Buffer]:
         current += legacy_string(topic.name or "")
         current += INT32.pack(len(topic.partitions))
         for partition in topic.partitions:
-            current += _legacy_partition(version, partition)
+            current += _encode_legacy_partition(version, partition)
             if partition.batches:
                 current += INT32.pack(partition.size)
                 buffers.append(current)
@@ -180,7 +180,7 @@ def _legacy_response(version: int, response: FetchResponse) -> list[Buffer]:
     return buffers
 
 
-def _legacy_partition(version: int, partition: FetchPartitionResponse) -> bytes:
+def _encode_legacy_partition(version: int, partition: FetchPartitionResponse) -> bytes:
     if version < 4:
         return _PARTITION_0.pack(
             partition.index, partition.error_code, partition.high_watermark
@@ -193,7 +193,7 @@ def _legacy_partition(version: int, partition: FetchPartitionResponse) -> bytes:
             partition.last_stable_offset,
         )
     else:
-        fixed = _fixed(partition)
+        fixed = _encode_fixed_fields(partition)
     aborted = partition.aborted_transactions
     out = [fixed]
     if aborted is None:
@@ -213,7 +213,7 @@ def decode_fetch_response(
     flexible = version >= _FLEXIBLE
     by_id = version >= _TOPIC_IDS
     if flexible and frame[position + 10 : position + 12] == _NO_TOPICS:
-        return _without_news(version, frame, position), position + 12
+        return _decode_empty_response(version, frame, position), position + 12
     count_of = read_compact_count if flexible else read_legacy_count
     partition_of = _read_partition if flexible else _read_legacy_partition
     head = _HEAD_7 if version >= 7 else INT32 if version else _NO_HEAD
@@ -243,7 +243,7 @@ def decode_fetch_response(
     return response, position
 
 
-def _without_news(version: int, frame: memoryview, position: int) -> FetchResponse:
+def _decode_empty_response(version: int, frame: memoryview, position: int) -> FetchResponse:
     response = FetchResponse(*_HEAD_7.unpack_from(frame, position))
     if version >= _ENDPOINTS:
         response.node_endpoints = []

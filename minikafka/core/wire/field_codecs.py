@@ -96,7 +96,7 @@ def struct_of(kind: Callable[..., object], /, **fields: FieldCodec | TaggedField
             for name, field in tagged
             if getattr(value, name) != field.omitted
         }
-        return b"".join(parts) + tags_bytes(tags)
+        return b"".join(parts) + encode_tagged_fields(tags)
 
     def read(reader: RecordReader) -> object:
         values = {name: field.read(reader) for name, field in plain}
@@ -117,7 +117,7 @@ def nullable(codec: FieldCodec) -> FieldCodec:
     )
 
 
-def converted(
+def converting_codec(
     codec: FieldCodec,
     before_write: Callable[[Any], object],
     after_read: Callable[[Any], object],
@@ -129,7 +129,7 @@ def converted(
     )
 
 
-def tags_bytes(fields: Mapping[int, bytes]) -> bytes:
+def encode_tagged_fields(fields: Mapping[int, bytes]) -> bytes:
     """Return tagged fields, in the order of `fields`."""
     parts = [uvarint(tag) + uvarint(len(data)) + data for tag, data in fields.items()]
     return uvarint(len(fields)) + b"".join(parts)

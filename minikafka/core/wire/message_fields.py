@@ -25,7 +25,7 @@ def field_names(kind: Any) -> Iterable[str]:
     return names or getattr(kind, "__dataclass_fields__", ())
 
 
-def changed(message: M, **fields: object) -> M:
+def replace_fields(message: M, **fields: object) -> M:
     """Return a copy of a message in which some fields have other values."""
     if isinstance(message, Struct):
         return structs.replace(message, **fields)
@@ -41,8 +41,8 @@ def has_error(entity: Any, code: ErrorCode) -> bool:
     names = field_names(type(entity))
     if not names:
         return False
-    found = getattr(entity, "error_code", None)
-    if found is not None and int(getattr(found, "value", found)) == code:
+    error_code = getattr(entity, "error_code", None)
+    if error_code is not None and int(getattr(error_code, "value", error_code)) == code:
         return True
     return any(has_error(getattr(entity, name), code) for name in names)
 
@@ -60,7 +60,7 @@ def throttle_ms_of(response: Any) -> int:
 def with_throttle_ms(response: Any, throttle_ms: int) -> Any:
     """Return the response with another throttle time, if its version has a field for it."""
     if hasattr(response, "throttle_time_ms"):
-        return changed(response, throttle_time_ms=throttle_ms)
+        return replace_fields(response, throttle_time_ms=throttle_ms)
     if hasattr(response, "throttle_time"):
-        return changed(response, throttle_time=timedelta(milliseconds=throttle_ms))
+        return replace_fields(response, throttle_time=timedelta(milliseconds=throttle_ms))
     return response

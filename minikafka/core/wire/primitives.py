@@ -119,7 +119,7 @@ def read_nullable_compact_string(buffer: memoryview, position: int) -> tuple[str
     size, position = read_uvarint(buffer, position)
     if not size:
         return None, position
-    return _text(buffer, position, size - 1)
+    return _decode_utf8(buffer, position, size - 1)
 
 
 def read_compact_string(buffer: memoryview, position: int) -> tuple[str, int]:
@@ -127,7 +127,7 @@ def read_compact_string(buffer: memoryview, position: int) -> tuple[str, int]:
     size, position = read_uvarint(buffer, position)
     if not size:
         raise FrameError("a string must not be null")
-    return _text(buffer, position, size - 1)
+    return _decode_utf8(buffer, position, size - 1)
 
 
 def read_nullable_legacy_string(buffer: memoryview, position: int) -> tuple[str | None, int]:
@@ -135,7 +135,7 @@ def read_nullable_legacy_string(buffer: memoryview, position: int) -> tuple[str 
     (size,) = INT16.unpack_from(buffer, position)
     if size < 0:
         return None, position + 2
-    return _text(buffer, position + 2, size)
+    return _decode_utf8(buffer, position + 2, size)
 
 
 def read_legacy_string(buffer: memoryview, position: int) -> tuple[str, int]:
@@ -143,10 +143,10 @@ def read_legacy_string(buffer: memoryview, position: int) -> tuple[str, int]:
     (size,) = INT16.unpack_from(buffer, position)
     if size < 0:
         raise FrameError("a string must not be null")
-    return _text(buffer, position + 2, size)
+    return _decode_utf8(buffer, position + 2, size)
 
 
-def _text(buffer: memoryview, position: int, size: int) -> tuple[str, int]:
+def _decode_utf8(buffer: memoryview, position: int, size: int) -> tuple[str, int]:
     # If the buffer is too short, the position returned is beyond its end: `codec` rejects that.
     if size > _STRING_BYTES_MAX:
         raise FrameError(f"string of {size} bytes, the maximum is {_STRING_BYTES_MAX}")

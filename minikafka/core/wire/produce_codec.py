@@ -11,8 +11,8 @@ from struct import Struct
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.endpoints import (
-    endpoints_section,
-    leader_tag,
+    encode_endpoints,
+    encode_leader_tag,
     read_endpoints,
     read_leader,
     read_tagged_fields,
@@ -65,7 +65,7 @@ def decode_produce_request(
 ) -> tuple[ProduceRequest, int]:
     """Decode a request body; the records are views of `frame`, not copies."""
     if version < _FLEXIBLE:
-        return _legacy_request(version, frame, position)
+        return _decode_legacy_request(version, frame, position)
     by_id = version >= _TOPIC_IDS
     transactional_id, position = read_nullable_compact_string(frame, position)
     acks, timeout_ms = _ACKS_TIMEOUT.unpack_from(frame, position)
@@ -95,7 +95,7 @@ def decode_produce_request(
     return ProduceRequest(transactional_id, acks, timeout_ms, topics), position
 
 
-def _legacy_request(
+def _decode_legacy_request(
     version: int, frame: memoryview, position: int
 ) -> tuple[ProduceRequest, int]:
     transactional_id = None
@@ -124,7 +124,7 @@ def _legacy_request(
 def encode_produce_response(version: int, response: ProduceResponse) -> list[Buffer]:
     """Encode a response body, without the fields that the version lacks."""
     if version < _FLEXIBLE:
-        return [_legacy_response(version, response)]
+        return [_encode_legacy_response(version, response)]
     by_id = version >= _TOPIC_IDS
     out = [uvarint(len(response.topics) + 1)]
     append = out.append
@@ -137,7 +137,7 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
                 or result.error_message is not None
                 or result.current_leader
             ):
-                append(_full_result(version, result))
+                append(_encode_full_result(version, result))
             else:
                 append(
                     _RESULT_9_PLAIN.pack(
@@ -153,11 +153,11 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
                 )
         append(b"\0")
     append(INT32.pack(response.throttle_time_ms))
-    append(b"\0" if version < _ENDPOINTS else endpoints_section(response.node_endpoints))
+    append(b"\0" if version < _ENDPOINTS else encode_endpoints(response.node_endpoints))
     return [b"".join(out)]
 
 
-def _full_result(version: int, result: ProducePartitionResult) -> bytes:
+def _encode_full_result(version: int, result: ProducePartitionResult) -> bytes:
     out = [_pack_result(result), uvarint(len(result.record_errors) + 1)]
     for batch_index, message in result.record_errors:
         out += (INT32.pack(batch_index), compact_bytes(message), b"\0")
@@ -166,7 +166,7 @@ def _full_result(version: int, result: ProducePartitionResult) -> bytes:
     if version < _ENDPOINTS or leader is None or leader == (-1, -1):
         out.append(b"\0")
     else:
-        out += (b"\1", leader_tag(0, leader))
+        out += (b"\1", encode_leader_tag(0, leader))
     return b"".join(out)
 
 
@@ -180,7 +180,7 @@ def _pack_result(result: ProducePartitionResult) -> bytes:
     )
 
 
-def _legacy_response(version: int, response: ProduceResponse) -> bytes:
+def _encode_legacy_response(version: int, response: ProduceResponse) -> bytes:
     out = [INT32.pack(len(response.topics))]
     for topic in response.topics:
         out += (legacy_string(topic.name or ""), INT32.pack(len(topic.partitions)))

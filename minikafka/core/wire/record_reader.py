@@ -45,21 +45,21 @@ class RecordReader:
 
     def int8(self) -> int:
         """Return the next byte, signed."""
-        return self._number(_INT8)
+        return self._read_number(_INT8)
 
     def int16(self) -> int:
         """Return the next two bytes."""
-        return self._number(INT16)
+        return self._read_number(INT16)
 
     def int32(self) -> int:
         """Return the next four bytes."""
-        return self._number(INT32)
+        return self._read_number(INT32)
 
     def int64(self) -> int:
         """Return the next eight bytes."""
-        return self._number(INT64)
+        return self._read_number(INT64)
 
-    def _number(self, form: struct.Struct) -> int:
+    def _read_number(self, form: struct.Struct) -> int:
         (number,) = form.unpack_from(self._view, self._position)
         self._position += form.size
         return int(number)
@@ -74,9 +74,9 @@ class RecordReader:
 
     def data(self) -> bytes:
         """Return bytes with an int32 length."""
-        return self._take(max(0, self.int32()))
+        return self._read_bytes(max(0, self.int32()))
 
-    def everything(self) -> bytes:
+    def all_bytes(self) -> bytes:
         """Return all bytes, including those already read."""
         return bytes(self._view)
 
@@ -100,17 +100,18 @@ class RecordReader:
 
     def compact_data(self) -> bytes:
         """Return bytes with a compact length."""
-        return self._take(self.compact_count())
+        return self._read_bytes(self.compact_count())
 
     def uuid(self) -> UUID:
         """Return a UUID."""
-        return uuid_of(self._take(_UUID_BYTES))
+        return uuid_of(self._read_bytes(_UUID_BYTES))
 
     def tagged_fields(self) -> dict[int, bytes]:
         """Return the tagged fields by their tag."""
         count = self._read(read_uvarint)
         return {
-            self._read(read_uvarint): self._take(self._read(read_uvarint)) for _ in range(count)
+            self._read(read_uvarint): self._read_bytes(self._read(read_uvarint))
+            for _ in range(count)
         }
 
     def skip_tagged_fields(self) -> None:
@@ -123,7 +124,7 @@ class RecordReader:
             raise IndexError(self._position)
         return value
 
-    def _take(self, size: int) -> bytes:
+    def _read_bytes(self, size: int) -> bytes:
         start = self._position
         self._position = self._position + size
         if self._position > len(self._view):

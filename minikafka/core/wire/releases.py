@@ -16,7 +16,7 @@ from functools import cache
 from msgspec import Struct
 
 from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.base.words import listed
+from minikafka.core.base.words import format_list
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 # Lowest and highest listed version of each API.
@@ -176,10 +176,10 @@ def release_name(version: str | float) -> str:
     Raises:
         ValueError: there is no such release, or it cannot be emulated.
     """
-    found = re.fullmatch(r"v?([0-9]+\.[0-9]+)(\.[0-9]+)?", str(version).strip())
-    if found is None or found[1] not in RELEASES:
-        raise ValueError(f"version must be {listed(RELEASES, 'or')}, not {version!r}")
-    return found[1]
+    match = re.fullmatch(r"v?([0-9]+\.[0-9]+)(\.[0-9]+)?", str(version).strip())
+    if match is None or match[1] not in RELEASES:
+        raise ValueError(f"version must be {format_list(RELEASES, 'or')}, not {version!r}")
+    return match[1]
 
 
 @cache
@@ -187,7 +187,7 @@ def get_release(name: str = NEWEST_RELEASE) -> Release:
     """Return a release by its name in `RELEASES`."""
     in_kafka = {
         int(key): (lowest, highest)
-        for key, (lowest, highest) in _column(_VERSIONS, name).items()
+        for key, (lowest, highest) in _parse_table_column(_VERSIONS, name).items()
     }
     old = name < "4.0"
     listed: list[tuple[int, int, int]] = []
@@ -210,21 +210,22 @@ def get_release(name: str = NEWEST_RELEASE) -> Release:
         tuple(listed),
         tuple(sorted(listed + telemetry)),
         served,
-        _features(name),
+        _feature_ranges(name),
         _OLDER_DEFAULTS if old else {},
     )
 
 
-def _features(name: str) -> dict[str, FeatureRange]:
+def _feature_ranges(name: str) -> dict[str, FeatureRange]:
     if name < "3.9":
         level = _METADATA_LEVELS.get(name)
         return {} if level is None else {"metadata.version": FeatureRange(1, level, level)}
     return {
-        feature: FeatureRange(*levels) for feature, levels in _column(_FEATURES, name).items()
+        feature: FeatureRange(*levels)
+        for feature, levels in _parse_table_column(_FEATURES, name).items()
     }
 
 
-def _column(table: str, name: str) -> dict[str, tuple[int, ...]]:
+def _parse_table_column(table: str, name: str) -> dict[str, tuple[int, ...]]:
     """Return the numbers of one release by the first word of their row."""
     head, *rows = table.strip().splitlines()
     position = head.split().index(name)

@@ -83,7 +83,7 @@ def _load_kio() -> None:
     sys.meta_path.insert(0, _NoHypothesisForKio)
     loading = _IS_LOADING_KIO.set(True)
     present = datetime.datetime
-    real = [each for each in getattr(present, "__mro__", ()) if each.__name__ == "datetime"]
+    real = [base for base in getattr(present, "__mro__", ()) if base.__name__ == "datetime"]
     is_replaced = bool(real) and real[-1] is not present
     if is_replaced:
         datetime.datetime = real[-1]  # type: ignore[misc]
@@ -149,7 +149,7 @@ def schema_fields(struct: EntityClass) -> tuple[SchemaField, ...]:
     """Return the fields of a struct in wire order."""
     from dataclasses import fields
 
-    return tuple(_describe(item) for item in fields(struct))
+    return tuple(_describe_field(item) for item in fields(struct))
 
 
 @lru_cache(maxsize=2048)
@@ -158,7 +158,7 @@ def field_names(struct: EntityClass) -> frozenset[str]:
     return frozenset(item.name for item in schema_fields(struct))
 
 
-def _describe(item: Any) -> SchemaField:
+def _describe_field(item: Any) -> SchemaField:
     from dataclasses import MISSING
 
     default = NO_DEFAULT if item.default is MISSING else item.default

@@ -95,15 +95,19 @@ def build_response(api_key: int, version: int, shape: Shape) -> Any:
         TypeError: no version of the API has a field of the shape, or a struct is missing.
     """
     if SERVED[api_key].internal:
-        return BrokerMessage(shape, lambda: _builder(api_key, version, "response")(shape))
-    return _builder(api_key, version, "response")(shape)
+        return BrokerMessage(
+            shape, lambda: _message_builder(api_key, version, "response")(shape)
+        )
+    return _message_builder(api_key, version, "response")(shape)
 
 
 def build_request(api_key: int, version: int, shape: Shape) -> Any:
     """Return the request entity of this version; see `build_response`."""
     if SERVED[api_key].internal:
-        return BrokerMessage(shape, lambda: _builder(api_key, version, "request")(shape))
-    return _builder(api_key, version, "request")(shape)
+        return BrokerMessage(
+            shape, lambda: _message_builder(api_key, version, "request")(shape)
+        )
+    return _message_builder(api_key, version, "request")(shape)
 
 
 def new_topic_shape(
@@ -130,7 +134,7 @@ def by_topic(
     topics: dict[object, list[object]] = {}
     for topic, entry in entries:
         topics.setdefault(topic, []).append(entry)
-    return [{name: topic, partitions: found} for topic, found in topics.items()]
+    return [{name: topic, partitions: topic_entries} for topic, topic_entries in topics.items()]
 
 
 def partition_results(
@@ -149,7 +153,7 @@ def partition_results(
         {
             name: getattr(topic, name),
             "partitions": [
-                result(getattr(topic, name), each) for each in getattr(topic, asked)
+                result(getattr(topic, name), partition) for partition in getattr(topic, asked)
             ],
         }
         for topic in topics
@@ -167,7 +171,7 @@ def to_ms(duration: timedelta) -> int:
 
 
 @lru_cache(maxsize=1024)
-def _builder(api_key: int, version: int, kind: str) -> _Build:
+def _message_builder(api_key: int, version: int, kind: str) -> _Build:
     load = request_class if kind == "request" else response_class
     return _struct_builder(load(api_key, version), (api_key, kind))
 
@@ -180,7 +184,7 @@ def _struct_builder(struct: EntityClass, where: tuple[int, str]) -> _Build:
         where: API key and path, as in `REMOVED_NAMES`.
     """
     described = schema_fields(struct)
-    converters = {item.name: _converter(item, where) for item in described}
+    converters = {item.name: _field_converter(item, where) for item in described}
     defaults = {item.name: default_value(item) for item in described}
     # Each handler writes its shape with the same names, so there are few plans.
     plans: dict[tuple[str, ...], _Plan] = {}
@@ -189,7 +193,7 @@ def _struct_builder(struct: EntityClass, where: tuple[int, str]) -> _Build:
         names = tuple(shape)
         plan = plans.get(names)
         if plan is None:
-            plan = plans[names] = _plan(names, converters, where)
+            plan = plans[names] = _plan_conversion(names, converters, where)
         values = {**defaults, **shape}
         for name, convert in plan.converted:
             values[name] = convert(shape[name])
@@ -207,19 +211,19 @@ class _Plan(Struct, frozen=True):
     dropped: tuple[str, ...]
 
 
-def _plan(
+def _plan_conversion(
     names: Sequence[str], converters: Mapping[str, _Convert], where: tuple[int, str]
 ) -> _Plan:
     dropped = tuple(name for name in names if name not in converters)
     for name in dropped:
         _check_droppable(name, where)
     known = [(name, converters[name]) for name in names if name in converters]
-    return _Plan(tuple(item for item in known if item[1] is not _as_is), dropped)
+    return _Plan(tuple(item for item in known if item[1] is not _identity), dropped)
 
 
 def _check_droppable(name: str, where: tuple[int, str]) -> None:
     api_key, path = where
-    newest = _newest(api_key, path)
+    newest = _newest_struct_class(api_key, path)
     if newest is not None and name in field_names(newest):
         return
     if name in REMOVED_NAMES.get(where, ()):
@@ -228,7 +232,7 @@ def _check_droppable(name: str, where: tuple[int, str]) -> None:
 
 
 @lru_cache(maxsize=512)
-def _newest(api_key: int, path: str) -> EntityClass | None:
+def _newest_struct_class(api_key: int, path: str) -> EntityClass | None:
     """Return the struct at `path` in the newest version that has one.
 
     Called only if a struct lacks a name of the shape, because loading schemas is slow.
@@ -240,30 +244,30 @@ def _newest(api_key: int, path: str) -> EntityClass | None:
         struct: EntityClass | None = load(api_key, version)
         for name in names:
             if struct is not None:
-                inner = [each.struct for each in schema_fields(struct) if each.name == name]
+                inner = [field.struct for field in schema_fields(struct) if field.name == name]
                 struct = inner[0] if inner else None
         if struct is not None:
             return struct
     return None
 
 
-def _converter(item: SchemaField, where: tuple[int, str]) -> _Convert:
+def _field_converter(item: SchemaField, where: tuple[int, str]) -> _Convert:
     if item.struct is not None:
         api_key, path = where
         convert = _struct_builder(item.struct, (api_key, f"{path}.{item.name}"))
     else:
-        convert = _CONVERTING.get(item.kafka_type or "", _as_is)
+        convert = _CONVERTING.get(item.kafka_type or "", _identity)
     if item.is_array:
         convert = _array_converter(convert)
-    return _nullable(convert) if item.nullable else convert
+    return _nullable_converter(convert) if item.nullable else convert
 
 
-def _as_is(value: Any) -> Any:
+def _identity(value: Any) -> Any:
     return value
 
 
 def _array_converter(convert: _Convert) -> _Convert:
-    if convert is _as_is:
+    if convert is _identity:
         return tuple
 
     def convert_array(values: Any) -> Any:
@@ -272,8 +276,8 @@ def _array_converter(convert: _Convert) -> _Convert:
     return convert_array
 
 
-def _nullable(convert: _Convert) -> _Convert:
-    if convert is _as_is or convert is _id:
+def _nullable_converter(convert: _Convert) -> _Convert:
+    if convert is _identity or convert is _zero_id_to_none:
         return convert
 
     def convert_or_null(value: Any) -> Any:
@@ -282,18 +286,18 @@ def _nullable(convert: _Convert) -> _Convert:
     return convert_or_null
 
 
-def _error_code(value: int) -> Any:
+def _to_error_code(value: int) -> Any:
     return error_codes()[value]
 
 
-def _id(value: Any) -> Any:
+def _zero_id_to_none(value: Any) -> Any:
     return None if value == ZERO_ID else value
 
 
 _CONVERTING: dict[str, _Convert] = {
-    "error_code": _error_code,
+    "error_code": _to_error_code,
     "timedelta_i32": duration_of,
     "timedelta_i64": duration_of,
     "datetime_i64": time_of,
-    "uuid": _id,
+    "uuid": _zero_id_to_none,
 }

@@ -178,7 +178,7 @@ def _nullable_struct_reader(reader: Reader) -> Reader:
     return read
 
 
-def _error_code(code: int) -> Any:
+def _to_error_code(code: int) -> Any:
     known = error_codes().get(code)
     if known is None:
         raise FrameError(f"error code {code} is unknown")
@@ -191,7 +191,7 @@ def _read_id(frame: memoryview, position: int) -> tuple[Any, int]:
 
 
 _CONVERTING: dict[str, Reader] = {
-    "error_code": _converted_reader("h", _error_code),
+    "error_code": _converted_reader("h", _to_error_code),
     "uuid": _read_id,
     "timedelta_i32": _converted_reader("i", duration_of),
     "timedelta_i64": _converted_reader("q", duration_of),

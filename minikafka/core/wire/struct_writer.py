@@ -43,7 +43,7 @@ def struct_writer(struct: EntityClass) -> Writer:
     """Return the writer of a struct: (out, entity) appends the entity's bytes to `out`."""
     flexible: bool = struct.__flexible__
     described = schema_fields(struct)
-    steps = _steps([item for item in described if item.tag is None], flexible)
+    steps = _build_field_writers([item for item in described if item.tag is None], flexible)
     tagged = sorted(
         (item.tag, item.name, item.default, _field_writer(item, flexible))
         for item in described
@@ -83,7 +83,7 @@ def _write_tags(
     out += sent
 
 
-def _steps(described: list[SchemaField], flexible: bool) -> list[Writer]:
+def _build_field_writers(described: list[SchemaField], flexible: bool) -> list[Writer]:
     """Return one writer per field, or per run of adjacent numbers."""
     steps: list[Writer] = []
     run: list[SchemaField] = []
@@ -92,15 +92,15 @@ def _steps(described: list[SchemaField], flexible: bool) -> list[Writer]:
             run.append(item)
             continue
         if run:
-            steps.append(_run_writer(run))
+            steps.append(_adjacent_numbers_writer(run))
             run = []
-        steps.append(_step(item.name, _field_writer(item, flexible)))
+        steps.append(_attribute_writer(item.name, _field_writer(item, flexible)))
     if run:
-        steps.append(_run_writer(run))
+        steps.append(_adjacent_numbers_writer(run))
     return steps
 
 
-def _step(name: str, writer: Writer) -> Writer:
+def _attribute_writer(name: str, writer: Writer) -> Writer:
     get = attrgetter(name)
 
     def write(out: bytearray, entity: Any) -> None:
@@ -109,7 +109,7 @@ def _step(name: str, writer: Writer) -> Writer:
     return write
 
 
-def _run_writer(run: list[SchemaField]) -> Writer:
+def _adjacent_numbers_writer(run: list[SchemaField]) -> Writer:
     codes = "".join(_NUMBERS[item.kafka_type or ""] for item in run)
     pack = Struct(">" + codes).pack
     get = attrgetter(*(item.name for item in run))

@@ -13,7 +13,7 @@ from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, named
-from minikafka.harness.story import STORY_LINES_MAX, Story, clipped, story_lines
+from minikafka.harness.story import STORY_LINES_MAX, Story, clip_text, story_lines
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 
@@ -40,7 +40,7 @@ def story(
         down: brokers that do not work at the end, if that is the problem.
         names: the names of the records whose values are text.
     """
-    last = [clipped(line, _TEXT_MAX) for line in ending][:STORY_LINES_MAX]
+    last = [clip_text(line, _TEXT_MAX) for line in ending][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
     place = subject.partition, subject.offset
     record = "a record"
@@ -362,7 +362,7 @@ def _told(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> Story:
             name = "another record" if stored else record
             stored = True
         text = step_words(each.step, name, copies=each.copies)
-        lines.append((each.step.at_s, clipped(text, _TEXT_MAX)))
+        lines.append((each.step.at_s, clip_text(text, _TEXT_MAX)))
     return lines
 
 

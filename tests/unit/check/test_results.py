@@ -69,7 +69,11 @@ async def test_values_are_decoded_as_the_registry_decodes_them() -> None:
         references = [{"name": "Money", "subject": "money", "version": 1}]
         body = {"schema": avro("Invoice", id="string", sum="Money"), "references": references}
         number = await registry.register("invoices", body)
-        guid = UUID((await registry._ask("/subjects/invoices/versions/1"))[1]["guid"])
+        guid = UUID(
+            (await registry._verify_cluster_and_request("/subjects/invoices/versions/1"))[1][
+                "guid"
+            ]
+        )
         decoder, data = ResultDecoder(registry), b"\x0eorder-1\x64"
         results = [
             await decoder.result(

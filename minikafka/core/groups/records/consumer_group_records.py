@@ -37,7 +37,7 @@ from minikafka.core.wire.field_codecs import (
     FieldCodec,
     TaggedField,
     array_of,
-    converted,
+    converting_codec,
     nullable,
     struct_of,
     tuple_of,
@@ -179,7 +179,7 @@ def _current_of(fields: tuple[Any, ...]) -> StoredAssignment:
 
 _EPOCH = struct_of(StoredEpoch, epoch=INT, metadata_hash=TaggedField(0, LONG, omitted=0))
 # The record keeps its whole value, including the two bytes of the version.
-_UNREAD = FieldCodec(lambda value: value[2:], RecordReader.everything)
+_UNREAD = FieldCodec(lambda value: value[2:], RecordReader.all_bytes)
 _CLASSIC = struct_of(
     ClassicMemberMetadata, session_timeout_ms=INT, protocols=array_of(tuple_of(STRING, DATA))
 )
@@ -204,6 +204,8 @@ CONSUMER_FORMATS = (
     RecordLayout(MemberMetadata, 5, _MEMBER),
     RecordLayout(TargetEpoch, 6, TARGET_EPOCH),
     RecordLayout(TargetAssignment, 7, TARGET),
-    RecordLayout(CurrentAssignment, 8, converted(_CURRENT, _current_fields, _current_of)),
+    RecordLayout(
+        CurrentAssignment, 8, converting_codec(_CURRENT, _current_fields, _current_of)
+    ),
     RecordLayout(RegularExpression, 16, _EXPRESSION),
 )

@@ -16,7 +16,7 @@ from minikafka.core.wire.field_codecs import (
     FieldCodec,
     TaggedField,
     array_of,
-    converted,
+    converting_codec,
     struct_of,
     tuple_of,
 )
@@ -106,8 +106,10 @@ def numbered_by(key: FieldCodec) -> FieldCodec:
 
 
 STRINGS = array_of(STRING)
-PARTITIONS = converted(
+PARTITIONS = converting_codec(
     array_of(tuple_of(ID, array_of(INT))), lambda partitions: partitions.items(), partitions_of
 )
-TARGET = converted(tuple_of(PARTITIONS), lambda target: (target,), lambda fields: fields[0])
+TARGET = converting_codec(
+    tuple_of(PARTITIONS), lambda target: (target,), lambda fields: fields[0]
+)
 TARGET_EPOCH = struct_of(StoredTarget, epoch=INT, timestamp_ms=TaggedField(0, LONG, omitted=0))

@@ -34,7 +34,7 @@ from minikafka.core.wire.field_codecs import (
     NULLABLE_STRING,
     STRING,
     array_of,
-    converted,
+    converting_codec,
     struct_of,
     tuple_of,
 )
@@ -135,7 +135,7 @@ _MEMBER = struct_of(
     client_host=STRING,
     topic_names=STRINGS,
 )
-_CURRENT = converted(
+_CURRENT = converting_codec(
     tuple_of(INT, INT, BYTE, PARTITIONS),
     lambda value: (value.epoch, value.previous_epoch, _STABLE, value.assigned),
     lambda fields: StoredShareAssignment(fields[0], fields[1], assigned=fields[3]),
@@ -149,5 +149,5 @@ SHARE_FORMATS = (
     RecordLayout(ShareTargetEpoch, 12, TARGET_EPOCH),
     RecordLayout(ShareTargetAssignment, 13, TARGET),
     RecordLayout(ShareAssignment, 14, _CURRENT),
-    RecordLayout(ShareStatePartitions, 15, converted(_STATE, _state_fields, _state_of)),
+    RecordLayout(ShareStatePartitions, 15, converting_codec(_STATE, _state_fields, _state_of)),
 )

@@ -32,7 +32,7 @@ from minikafka.core.wire.field_codecs import (
     STRING,
     TaggedField,
     array_of,
-    converted,
+    converting_codec,
     nullable,
     struct_of,
     tuple_of,
@@ -262,7 +262,9 @@ def _current_of(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
 
 
 _PAIR = tuple_of(STRING, STRING)
-_TASKS = converted(numbered_by(STRING), _numbered, lambda found: frozenset(_tasks_of(found)))
+_TASKS = converting_codec(
+    numbered_by(STRING), _numbered, lambda found: frozenset(_tasks_of(found))
+)
 _TARGET = struct_of(TargetTasks, active=_TASKS, standby=_TASKS, warmup=_TASKS)
 _ASSIGNED = (numbered_by(STRING), _TASKS, _TASKS)
 _CURRENT = tuple_of(INT, INT, BYTE, *_ASSIGNED, *_ASSIGNED)
@@ -317,6 +319,8 @@ STREAMS_FORMATS = (
     RecordLayout(StreamsMemberMetadata, 19, _MEMBER),
     RecordLayout(StreamsTargetEpoch, 20, TARGET_EPOCH),
     RecordLayout(StreamsTargetAssignment, 21, _TARGET),
-    RecordLayout(StreamsAssignment, 22, converted(_CURRENT, _current_fields, _current_of)),
+    RecordLayout(
+        StreamsAssignment, 22, converting_codec(_CURRENT, _current_fields, _current_of)
+    ),
     RecordLayout(StreamsGroupTopology, 23, _TOPOLOGY),
 )

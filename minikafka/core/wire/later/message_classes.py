@@ -43,18 +43,20 @@ class Message(NamedTuple):
 
     def body(self, name: str, /, **fields: FieldType) -> EntityClass:
         """Return the class of the whole body; the fields are in wire order."""
-        return self._class(name, fields, is_body=True)
+        return self._build_class(name, fields, is_body=True)
 
     def struct(self, name: str, /, **fields: FieldType) -> EntityClass:
         """Return the class of a struct within the message; the fields are in wire order."""
-        return self._class(name, fields, is_body=False)
+        return self._build_class(name, fields, is_body=False)
 
     def like(self, older: EntityClass, /, **changes: FieldType) -> EntityClass:
         """Return the body or struct `older` in this version; new fields come last."""
         is_body = older.__type__.name != "nested"
-        return self._class(older.__name__, fields_of(older) | changes, is_body)
+        return self._build_class(older.__name__, fields_of(older) | changes, is_body)
 
-    def _class(self, name: str, fields: dict[str, FieldType], is_body: bool) -> EntityClass:
+    def _build_class(
+        self, name: str, fields: dict[str, FieldType], is_body: bool
+    ) -> EntityClass:
         from kio.schema.request_header.v1.header import RequestHeader as FirstRequestHeader
         from kio.schema.request_header.v2.header import RequestHeader
         from kio.schema.response_header.v0.header import ResponseHeader as FirstResponseHeader
@@ -68,7 +70,7 @@ class Message(NamedTuple):
         body = EntityType.request if self.is_request else EntityType.response
         return make_dataclass(
             name,
-            [(key, *_declare(type_)) for key, type_ in fields.items()],
+            [(key, *_declare_field(type_)) for key, type_ in fields.items()],
             namespace={
                 "__type__": body if is_body else EntityType.nested,
                 "__version__": self.version,
@@ -82,7 +84,7 @@ class Message(NamedTuple):
         )
 
 
-def _declare(type_: FieldType) -> tuple[Any, Any]:
+def _declare_field(type_: FieldType) -> tuple[Any, Any]:
     """Return the annotation and the dataclass field for one field of a message."""
     options: dict[str, Any] = {}
     if isinstance(type_, Field):

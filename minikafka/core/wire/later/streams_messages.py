@@ -15,7 +15,7 @@ from kio.schema.streams_group_heartbeat.v0.response import StreamsGroupHeartbeat
 from minikafka.core.wire.later.message_classes import Message, fields_of, null
 
 
-def _heartbeat_response() -> Any:
+def _heartbeat_response_class() -> Any:
     older = fields_of(StreamsGroupHeartbeatResponse)
     del older["acceptable_recovery_lag"]
     added: dict[str, dict[str, Any]] = {
@@ -28,7 +28,7 @@ def _heartbeat_response() -> Any:
     return Message(88, 1, is_request=False).body("StreamsGroupHeartbeatResponse", **ordered)
 
 
-def _topology_description(message: Message) -> Any:
+def _topology_description_class(message: Message) -> Any:
     node = message.struct(
         "TopologyDescriptionNode",
         name="string",
@@ -47,18 +47,18 @@ def _topology_description(message: Message) -> Any:
     )
 
 
-def _describe_response() -> Any:
+def _describe_response_class() -> Any:
     message = Message(89, 1, is_request=False)
     group = message.like(
         described.DescribedGroup,
-        topology_description=null(_topology_description(message)),
+        topology_description=null(_topology_description_class(message)),
         topology_description_status="int8",
         assignor_name=null("string"),
     )
     return message.like(described.StreamsGroupDescribeResponse, groups=[group])
 
 
-def _description_update() -> tuple[Any, Any]:
+def _description_update_classes() -> tuple[Any, Any]:
     request = Message(93, 0, is_request=True)
     response = Message(93, 0, is_request=False)
     return (
@@ -67,7 +67,7 @@ def _description_update() -> tuple[Any, Any]:
             group_id="string",
             member_id="string",
             topology_epoch="int32",
-            topology_description=_topology_description(request),
+            topology_description=_topology_description_class(request),
         ),
         response.body(
             "StreamsGroupTopologyDescriptionUpdateResponse",
@@ -81,14 +81,14 @@ def _description_update() -> tuple[Any, Any]:
 MESSAGES: dict[int, tuple[Any, Any]] = {
     88: (
         Message(88, 1, is_request=True).like(StreamsGroupHeartbeatRequest),
-        _heartbeat_response(),
+        _heartbeat_response_class(),
     ),
     89: (
         Message(89, 1, is_request=True).like(
             StreamsGroupDescribeRequest, include_topology_description="bool"
         ),
-        _describe_response(),
+        _describe_response_class(),
     ),
-    93: _description_update(),
+    93: _description_update_classes(),
 }
 """The classes of request and response by API key."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.deferred import Deferred, mapped
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 
 
@@ -59,11 +59,11 @@ def test_early_result_second_callback_and_second_set_raise_broker_bug() -> None:
 
 def test_mapped_deferred_completes_with_its_source() -> None:
     first: Deferred[int] = Deferred()
-    later = mapped(first, lambda value: value + 1)
+    later = map_deferred(first, lambda value: value + 1)
     assert not later.done
     first.set(1)
     assert later.result() == 2
-    assert mapped(settled_with(3), str).result() == "3"
+    assert map_deferred(settled_with(3), str).result() == "3"
 
 
 def test_mapped_converts_only_kafka_errors_and_propagates_the_rest() -> None:
@@ -75,10 +75,12 @@ def test_mapped_converts_only_kafka_errors_and_propagates_the_rest() -> None:
     third: Deferred[int] = Deferred()
     third.fail(LookupError())
     with pytest.raises(KafkaError):
-        mapped(first, str).result()
-    assert mapped(second, str, lambda error: error.code.name).result() == "NOT_COORDINATOR"
+        map_deferred(first, str).result()
+    assert (
+        map_deferred(second, str, lambda error: error.code.name).result() == "NOT_COORDINATOR"
+    )
     with pytest.raises(LookupError):
-        mapped(third, str, lambda error: "").result()
+        map_deferred(third, str, lambda error: "").result()
 
 
 def settled_with(value: int) -> Deferred[int]:

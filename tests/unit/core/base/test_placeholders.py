@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.placeholders import (
-    argument_remarks,
     check_placeholders,
     expand,
     is_used,
+    placeholder_warnings,
 )
 
 
@@ -51,5 +51,5 @@ def test_escaped_placeholder_is_not_used() -> None:
 def test_warns_about_misspelled_placeholders_and_those_in_inline_code(
     arguments: list[str], remark: str | None
 ) -> None:
-    found = list(argument_remarks(arguments))
+    found = list(placeholder_warnings(arguments))
     assert [remark in each for each in found] == [True] if remark else found == []

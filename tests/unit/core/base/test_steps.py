@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.core.base.steps import Steps, at_once
+from minikafka.core.base.steps import Steps, run_all_steps
 
 
 def test_at_once_runs_all_steps_and_returns_the_result() -> None:
@@ -14,5 +14,5 @@ def test_at_once_runs_all_steps_and_returns_the_result() -> None:
             yield
         return 7
 
-    assert at_once(counted()) == 7
+    assert run_all_steps(counted()) == 7
     assert seen == [0, 1, 2]

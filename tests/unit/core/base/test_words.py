@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from minikafka.core.base.words import counted, listed
+from minikafka.core.base.words import format_count, format_list
 
 
 def test_counted_pluralizes_every_count_except_one() -> None:
-    assert [counted(n, "run") for n in (0, 1, 1234)] == ["0 runs", "1 run", "1,234 runs"]
+    assert [format_count(n, "run") for n in (0, 1, 1234)] == ["0 runs", "1 run", "1,234 runs"]
 
 
 def test_conjunction_stands_before_the_last_item() -> None:
-    assert [listed(range(n)) for n in range(4)] == ["", "0", "0 and 1", "0, 1 and 2"]
-    assert listed("abc", "or") == "a, b or c"
+    assert [format_list(range(n)) for n in range(4)] == ["", "0", "0 and 1", "0, 1 and 2"]
+    assert format_list("abc", "or") == "a, b or c"

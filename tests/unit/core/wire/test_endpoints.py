@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.core.wire.endpoints import (
     NodeEndpoint,
-    endpoints_section,
+    encode_endpoints,
     read_endpoints,
     read_tagged_fields,
 )
@@ -12,13 +12,13 @@ from tests.unit.core.wire.entities import frame_of
 
 
 def test_empty_node_endpoints_encode_as_an_empty_tag_section() -> None:
-    assert endpoints_section([]) == b"\0"
+    assert encode_endpoints([]) == b"\0"
     assert read_endpoints(frame_of(b"\0rest"), 0) == ([], 1)
 
 
 def test_node_endpoints_are_decoded_next_to_unknown_tags() -> None:
     endpoints = [NodeEndpoint(1, "localhost", 9092), NodeEndpoint(2, "h" * 200, 1, "rack")]
-    section = endpoints_section(endpoints)
+    section = encode_endpoints(endpoints)
     future = frame_of(b"\2" + section[1:] + b"\x63\1x")
     assert read_endpoints(future, 0) == (endpoints, len(future))
 
