@@ -1,6 +1,7 @@
 """The README and the examples work as printed, outside the checkout: `make installed`.
 
-Each test has an empty virtual environment and a copy of examples/. It needs a package index.
+Each test has an empty virtual environment and the examples that its page uses. It needs a package
+index.
 """
 
 from __future__ import annotations
@@ -112,7 +113,11 @@ def test_commands_work_as_printed(
 ) -> None:
     """A command fails only if the page shows that it has found a lost record."""
     variables = new_venv(tmp_path)
-    shutil.copytree(repository / "examples", tmp_path / "examples")
+    if page == "README.md":
+        (tmp_path / "examples").mkdir()
+        shutil.copy(repository / "examples" / "billing.py", tmp_path / "examples")
+    else:
+        shutil.copytree(repository / "examples", tmp_path / "examples")
     folder = (tmp_path / page).parent
     for block in blocks((ROOT / page).read_text("utf-8")):
         if block.name:
@@ -123,6 +128,9 @@ def test_commands_work_as_printed(
         command = command.replace("/path/to/minikafka", shlex.quote(source))
         output = run(command, folder, variables, code=int("\nLost: " in shown))
         assert not shown or matches(shown, output), f"{page} shows for {command}:\n{shown}"
+    if page == "README.md":
+        # The reader's own test run must not stumble over the files that the README added.
+        assert " 1 passed" in run("pytest", folder, variables)
 
 
 def test_make_sets_up_a_clone(repository: Path, tmp_path: Path) -> None:
