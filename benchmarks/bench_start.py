@@ -1,4 +1,4 @@
-"""How long does a cluster take to start, and how much memory does it use when empty?
+"""How long does a cluster take to start, and how much memory does it use when idle?
 
 Clock time: from process start to ready, beside other systems, and from an `AsyncCluster` to
 its first acks=all produce. Processor time, which a busy machine changes less: `minikafka up`
@@ -21,6 +21,8 @@ import sys
 import tempfile
 import time
 from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 from typing import Annotated, Any
@@ -33,7 +35,7 @@ if __package__ in {None, ""}:  # run as a file: make the repository's root impor
     sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from benchmarks.report import publish, table_of
-from benchmarks.systems import ROOT, System, chosen
+from benchmarks.systems import ROOT, System, chosen, minikafka_command
 
 __all__ = ["main"]
 
@@ -46,6 +48,8 @@ TITLES = {
 TOPIC_PARTITIONS = 100
 BUDGET_S = 8.0
 """A system is not started again after so much time."""
+IDLE_S = 3.0
+"""Memory is read this long after the start, because `minikafka up` goes on loading modules."""
 
 # Ends the process when `minikafka up` writes its first line.
 UNTIL_FIRST_LINE = """
@@ -61,12 +65,16 @@ os._exit(1)
 
 
 def processes(system: System, count: int) -> dict[str, list[float]]:
-    """Start a system up to `count` times: milliseconds to ready, MiB resident then."""
+    """Start a system up to `count` times: milliseconds to ready, MiB resident when idle."""
+    if system.command is minikafka_command:
+        # Users get the HTTP API by default, and it takes much of the memory.
+        system = replace(system, command=partial(minikafka_command, http_port="0"))
     start_ms: list[float] = []
     rss_mib: list[float] = []
     while len(start_ms) < count and sum(start_ms) < BUDGET_S * 1000:
         with system.running() as running:
             start_ms.append(running.start_ms)
+            time.sleep(IDLE_S)
             rss_mib.append(running.rss_mib())
     return {"start_ms": start_ms, "rss_mib": rss_mib}
 
@@ -205,7 +213,7 @@ def main(
         print(json_module.dumps(asyncio.run(many_clusters(child))))
         return
     console = Console()
-    ready = table_of("", "starts", "process start to ready, ms", "resident when empty, MiB")
+    ready = table_of("", "starts", "process start to ready, ms", "resident when idle, MiB")
     starts = {}
     for system in chosen(systems):
         found = starts[system.name] = processes(system, process_count)
