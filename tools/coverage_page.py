@@ -15,7 +15,7 @@ __all__ = ["coverage_document"]
 _HEAD = """\
 # Coverage
 
-What minikafka has of Apache Kafka {release}, and which clients and tools have shown it. `make coverage` runs them against minikafka and writes this page.
+This page lists the supported APIs and configs of Apache Kafka {release}, and the clients and tools that were tested. `make coverage` runs them against minikafka and writes this page.
 Kafka's tools and the conformance tests run against Apache Kafka, too, and the responses are compared. [Differences from Apache Kafka](divergence.md)
 explains what differs.
 
@@ -100,7 +100,6 @@ _TEXTS = {
     "keys go where the partitioner of the library puts them": (
         "chooses the partitions of keys in an experiment"
     ),
-    "invalid bench option is named in the error": "`minikafka bench` lists it among the valid clients",
     "check names the cause of each kafkajs bug": "`minikafka check` names the mistake in a wrong program",
     "only released records are redelivered up to the delivery limit": (
         "members of a share group accept, release and reject records"
@@ -137,6 +136,9 @@ _TEXTS = {
 }
 """What tests show, by the words of their names; without the name of the client."""
 
+_NOT_ABOUT_CLIENTS = {"invalid bench option is named in the error"}
+"""Tests that have the name of a client in their id, but do not run it."""
+
 _TOOLS = "Kafka's tools"
 _MARKS = {True: "yes", False: "no", None: "–"}
 
@@ -162,15 +164,10 @@ minikafka. `librdkafka-consumer-protocol` stands for tests of librdkafka with `g
 _SECURITY = """
 ## Security
 
-Each client writes a record with each protocol and mechanism:
+Each test writes a record with one client and one protocol. {connections}
 
-"""
-
-_ERRORS = """
-If a client makes a mistake, it reports the same error for minikafka and for Apache Kafka {release}. `BROKER` stands for the address.
-
-| mistake | client | error |
-|---|---|---|
+Further tests make a mistake, and check that the client reports the same error for minikafka and for Apache Kafka {release}.
+[coverage.json](coverage.json) has the error messages. {errors}
 """
 
 _SEQUENCES = """
@@ -180,6 +177,8 @@ _SEQUENCES = """
 [Testing minikafka](maintainers/testing.md#what-each-kind-of-test-shows) describes the sequences. The last long comparison had {sequences:,} of them, with {requests:,}
 requests. {unexplained} {fleeting} sequences differed once and not again, because a response depended on the time. A difference is explained if
 [the list](divergence.md) has it.
+
+The requests covered {apis} APIs, each at least {requests_min:,} times; [coverage.json](coverage.json) has their versions and counts. These APIs had differences:
 
 | API | versions | requests | explained differences |
 |---|---|--:|---|
@@ -198,7 +197,7 @@ def coverage_document(results: Mapping[str, Any]) -> str:
     unused = sorted(unused_configs(BROKER_KEYS))
     by_client: dict[str, list[Mapping[str, str]]] = defaultdict(list)
     for result in results["results"].values():
-        if result["outcome"] != "skipped":
+        if result["outcome"] != "skipped" and _text(result) not in _NOT_ABOUT_CLIENTS:
             by_client[result["client"]].append(result)
     head = _HEAD.format(
         release=release.name,
@@ -234,28 +233,36 @@ def _parts(unused: Iterable[str]) -> str:
 
 
 def _security(results: Collection[Mapping[str, Any]], release: str) -> str:
-    """Return the tables of protocols and errors, by client."""
-    marks = {"passed": "yes", "failed": "no", "skipped": "–"}
-    cells = {
-        tuple(each["connects"]): marks[each["outcome"]]
-        for each in results
-        if "connects" in each
-    }
-    if not cells:
+    """Return the results of the tests of protocols and errors."""
+    connections = _summary(results, "connects")
+    if not connections:
         return ""
-    clients = sorted({client for _, client in cells})
-    lines = [f"| protocol | {' | '.join(clients)} |\n", "|---" * (len(clients) + 1) + "|\n"]
-    for way in dict.fromkeys(way for way, _ in cells):
-        found = (cells.get((way, client), "–") for client in clients)
-        lines.append(f"| {way} | {' | '.join(found)} |\n")
-    errors = [
-        f"| {mistake} | {client} | {text if each['outcome'] == 'passed' else 'differs'} |\n"
-        for each in results
-        if "reports" in each
-        for mistake, client, text in [each["reports"]]
+    errors = _summary(results, "reports")
+    return _SECURITY.format(connections=connections, errors=errors, release=release)
+
+
+def _summary(results: Iterable[Mapping[str, Any]], kind: str) -> str:
+    """Return the cases and clients of one kind of test, and each pair that has not passed."""
+    outcomes = {
+        tuple(result[kind][:2]): result["outcome"] for result in results if kind in result
+    }
+    if not outcomes:
+        return ""
+    cases = sorted({case for case, _ in outcomes})
+    clients = sorted({client for _, client in outcomes})
+    exceptions = [
+        f"- {case}, with {client}: {outcome}."
+        for case in cases
+        for client in clients
+        if (outcome := outcomes.get((case, client), "not tested")) != "passed"
     ]
-    errors.sort()
-    return _SECURITY + "".join(lines) + _ERRORS.format(release=release) + "".join(errors)
+    total = len(cases) * len(clients)
+    lines = [
+        f"{total - len(exceptions)} of {total} combinations pass:\n",
+        f"- Clients: {', '.join(clients)}.",
+        f"- Cases: {'; '.join(cases)}.",
+    ]
+    return "\n".join(lines + exceptions)
 
 
 def _sequences(found: Mapping[str, Any] | None) -> str:
@@ -271,8 +278,11 @@ def _sequences(found: Mapping[str, Any] | None) -> str:
     lines = [
         f"| {api} | {shown['versions']} | {shown['requests']:,} | {shown['explained']} |\n"
         for api, shown in found["apis"].items()
+        if shown["explained"]
     ]
     sums = {name: found[name] for name in ("sequences", "requests", "fleeting")}
+    sums["apis"] = len(found["apis"])
+    sums["requests_min"] = min(api["requests"] for api in found["apis"].values())
     return _SEQUENCES.format(**sums, unexplained=text) + "".join(lines)
 
 

@@ -34,14 +34,14 @@ The requests of Kafka's protocol that minikafka serves.
 - "Served" are the versions that any [release](testing-your-application.md#an-older-kafka) can use. A request in another version closes the
   connection, as in Kafka.
 - "Flexible from" is the first version with compact types and tagged fields (KIP-482).
-- Handlers are below `minikafka/`.
+- Each handler is named after its key and API, as in `minikafka/broker/apis/k02_list_offsets.py`.
 
 `tools/gen_docs.py` makes this page from `minikafka/core/wire/versions.py` and `minikafka/core/wire/releases.py`.
 """
 
 CLIENT_HEAD = """
-| key | API | listed | served | flexible from | handler | notes |
-|--:|---|---|---|--:|---|---|
+| key | API | listed | served | flexible from | notes |
+|--:|---|---|---|--:|---|
 """
 
 INTERNAL_HEAD = """
@@ -49,19 +49,14 @@ INTERNAL_HEAD = """
 
 Clients do not see these in ApiVersions.
 
-| key | API | served | flexible from | handler | notes |
-|--:|---|---|--:|---|---|
+| key | API | served | flexible from | notes |
+|--:|---|---|--:|---|
 """
 
 
 def versions(low: int, high: int) -> str:
     """Render an inclusive range."""
     return str(low) if low == high else f"{low}–{high}"
-
-
-def handler(row: ApiKey) -> str:
-    """Return the file that an API's handler has, by rule."""
-    return f"`broker/apis/k{row:02d}_{row.name.lower()}.py`"
 
 
 def flexible(row: ApiKey) -> str:
@@ -76,14 +71,14 @@ def client_row(row: ApiKey) -> str:
     )
     served = versions(row.min, row.max)
     first = f"| {row:d} | {row.title} | {listed} | {served} | {flexible(row)} "
-    return f"{first}| {handler(row)} | {row.note} |\n"
+    return f"{first}| {row.note} |\n"
 
 
 def internal_row(row: ApiKey) -> str:
     """Render one API that only brokers use."""
     served = versions(row.min, row.max)
     first = f"| {row:d} | {row.title} | {served} | {flexible(row)} "
-    return f"{first}| {handler(row)} | {row.note} |\n"
+    return f"{first}| {row.note} |\n"
 
 
 def apis_document() -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
+import textwrap
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -115,14 +116,9 @@ def _text(kind: type) -> str:
     return _markdown(inspect.getdoc(kind) or "")
 
 
-def member_table(kind: type, names: Iterable[str], *, linked: bool) -> str:
-    """Return a table of members with their first sentences."""
-    found = members(kind)
-    rows = [
-        f"| {f'[`{name}`](#{name})' if linked else f'`{name}`'} | {first_sentence(found[name])} |"
-        for name in names
-    ]
-    return "\n".join(["| | |", "|---|---|", *rows, ""])
+def _links(names: Iterable[str]) -> str:
+    """Return a paragraph of links to the headings of these members."""
+    return textwrap.fill(", ".join(f"[`{name}`](#{name})" for name in names), 120) + ".\n"
 
 
 def _markdown(text: str) -> str:
@@ -172,13 +168,13 @@ def cluster_reference() -> str:
         CLUSTER_HEAD,
         _constructor(),
         "## Methods\n",
-        member_table(AsyncCluster, shared, linked=True),
+        _links(shared),
         *(_member(name, found[name]) for name in shared),
         "## Only in `AsyncCluster`\n",
-        member_table(AsyncCluster, only_async, linked=False),
+        _table({name: found[name] for name in only_async}),
         "## One broker\n",
-        "`cluster.broker(2)` returns a handle with these methods.\n",
-        member_table(SyncBroker, members(SyncBroker), linked=False),
+        "`cluster.broker(2)` returns a handle with these methods, without the argument `broker`:",
+        _links(members(SyncBroker)),
         "## Links\n",
         "`cluster.network` has these methods. An endpoint is a broker id or a client id.\n",
         *_members("network", ClusterNetwork),

@@ -201,27 +201,23 @@ _PLANTED_FIRST = """
 These bugs were planted before the trials were changed to find their kinds. The faults, clients and rules of that time found {before} of {total} in six
 seeds each. The present ones, some of which were written for one of these bugs, find {after}.
 
-| id | effect | before | now |
-|---|---|---|---|
+The bugs are {names}.
 """
 
 
 def _planted_first(
     mutations: Mapping[str, Mutation], results: Mapping[str, SearchResult]
 ) -> str:
-    """Return the table of the bugs that are older than the rules which find them."""
+    """Return the section on the bugs that are older than the rules which find them."""
     chosen = {name: found for name, found in results.items() if found.before}
     if not chosen:
         return ""
-    text = _PLANTED_FIRST.format(
+    return _PLANTED_FIRST.format(
         total=len(chosen),
         before=sum(found.before != _NOT_FOUND for found in chosen.values()),
         after=sum(found.caught for found in chosen.values()),
+        names=", ".join(f"`{name}`" for name in chosen),
     )
-    for name, found in chosen.items():
-        now = f"{found.rule}, {found.seeds} seeds" if found.caught else _NOT_FOUND
-        text += f"| `{name}` | {mutations[name].name} | {found.before} | {now} |\n"
-    return text
 
 
 def _row(name: str, mutation: Mutation, result: SearchResult) -> str:
