@@ -147,9 +147,9 @@ class RecordSchemas:
             if name not in stored:
                 is_id = isinstance(name, int)
                 stored[name] = (
-                    state.with_id(DEFAULT_CONTEXT, int(name))
+                    state.find_by_id(DEFAULT_CONTEXT, int(name))
                     if is_id
-                    else state.with_guid(str(name))
+                    else state.find_by_guid(str(name))
                 )
             if not stored[name]:
                 return None
@@ -172,7 +172,7 @@ def _whole(state: RegistryState, schema: StoredSchema) -> WholeSchema:
 
 
 def _version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:
-    found = state.version(state.aliased(subject), version or -1)
+    found = state.version(state.resolve_alias(subject), version or -1)
     if found is None:
         what = "no subject" if version is None else f"no version {version} of"
         message = f"there is {what} {subject!a}; GET /v1/subjects lists the subjects"

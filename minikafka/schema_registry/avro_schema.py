@@ -1,9 +1,9 @@
-"""Avro schemas in the registry, and which of them can read the data of which others.
+"""Avro schemas in the registry: their canonical text and their compatibility.
 
 The rules are those of schema resolution in the Avro specification. Counterparts:
 org.apache.avro.SchemaCompatibility, io.confluent.kafka.schemaregistry.avro.AvroSchema.
 
-Writes Avro types as JSON, in the notation of Avro's Java library.
+The canonical text is JSON in the notation of Avro's Java library.
 
 Equal schemas get equal texts, so that a client can register a schema again with other spaces or
 another order of attributes. A named type is defined at its first occurrence; later occurrences
@@ -31,8 +31,8 @@ from minikafka.schema_registry.schema_limits import (
     TypePair,
     check_depth,
     compare_deeply,
+    count_steps,
     parse_json,
-    spend,
 )
 
 if TYPE_CHECKING:
@@ -68,12 +68,12 @@ class _Writer:
     def type_node(self, kind: AvroType, namespace: str, depth: int) -> Any:
         """Return the JSON node of a type inside a namespace."""
         check_depth(depth)
-        spend(4 + len(kind.name) // 20)
+        count_steps(4 + len(kind.name) // 20)
         if not kind.name:
-            return self._unnamed(kind, namespace, depth + 1)
+            return self._unnamed_type_node(kind, namespace, depth + 1)
         if kind.name in self._defined:
-            is_clear = kind.namespace == namespace and kind.short_name not in PRIMITIVES
-            return kind.short_name if is_clear else kind.name
+            is_unambiguous = kind.namespace == namespace and kind.short_name not in PRIMITIVES
+            return kind.short_name if is_unambiguous else kind.name
         self._defined.add(kind.name)
         node: dict[str, Any] = {"type": kind.kind, "name": kind.short_name}
         if kind.namespace != namespace:
@@ -86,21 +86,22 @@ class _Writer:
             node["size"] = kind.size
         else:
             node["fields"] = [
-                self._field(each, kind.namespace, depth + 1) for each in kind.fields
+                self._field_node(field, kind.namespace, depth + 1) for field in kind.fields
             ]
         if kind.default is not None:
             node["default"] = kind.default
-        node |= self._properties(kind.properties)
+        node |= self._normalize_properties(kind.properties)
         if kind.aliases:
             node["aliases"] = [
-                _relative(each, kind.namespace) for each in self._sorted(kind.aliases)
+                _relative_alias(alias, kind.namespace)
+                for alias in self._normalize_aliases(kind.aliases)
             ]
         return node
 
-    def _unnamed(self, kind: AvroType, namespace: str, depth: int) -> Any:
+    def _unnamed_type_node(self, kind: AvroType, namespace: str, depth: int) -> Any:
         if kind.kind == "union":
             return [self.type_node(part, namespace, depth) for part in kind.parts]
-        properties = self._properties(kind.properties)
+        properties = self._normalize_properties(kind.properties)
         if kind.parts:
             part = "items" if kind.kind == "array" else "values"
             return {
@@ -110,7 +111,7 @@ class _Writer:
             }
         return {"type": kind.kind, **properties} if properties else kind.kind
 
-    def _field(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
+    def _field_node(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
         node: dict[str, Any] = {
             "name": field.name,
             "type": self.type_node(field.type, namespace, depth),
@@ -118,23 +119,25 @@ class _Writer:
         if field.doc is not None:
             node["doc"] = field.doc
         if field.default is not msgspec.UNSET:
-            node["default"] = self._value(field.default)
+            node["default"] = self._normalize_value(field.default)
             if self._in_order and field.type.kind in ("float", "double"):
                 node["default"] = _as_float(field.default)
         if field.order != "ascending":
             node["order"] = field.order
         if field.aliases:
-            node["aliases"] = self._sorted(field.aliases)
-        return {**node, **self._properties(field.properties)}
+            node["aliases"] = self._normalize_aliases(field.aliases)
+        return {**node, **self._normalize_properties(field.properties)}
 
-    def _sorted(self, names: tuple[str, ...]) -> Sequence[str]:
+    def _normalize_aliases(self, names: tuple[str, ...]) -> Sequence[str]:
         return sorted(names) if self._in_order else names
 
-    def _properties(self, properties: Mapping[str, Any]) -> Mapping[str, Any]:
-        found: Mapping[str, Any] = self._value(properties) if properties else properties
-        return found
+    def _normalize_properties(self, properties: Mapping[str, Any]) -> Mapping[str, Any]:
+        ordered: Mapping[str, Any] = (
+            self._normalize_value(properties) if properties else properties
+        )
+        return ordered
 
-    def _value(self, value: Any) -> Any:
+    def _normalize_value(self, value: Any) -> Any:
         return msgspec.to_builtins(value, order="sorted") if self._in_order else value
 
 
@@ -142,12 +145,12 @@ def _as_float(value: Any) -> Any:
     return float(value) if type(value) is int and abs(value) < 2**53 else value
 
 
-def _relative(name: str, namespace: str) -> str:
+def _relative_alias(name: str, namespace: str) -> str:
     """Return an alias without its namespace, if that is `namespace`."""
-    is_near = namespace and name.rpartition(".")[0] == namespace
+    is_same_namespace = namespace and name.rpartition(".")[0] == namespace
     if namespace and "." not in name:
         return f".{name}"  # the alias has no namespace
-    return name[len(namespace) + 1 :] if is_near else name
+    return name[len(namespace) + 1 :] if is_same_namespace else name
 
 
 def parse_avro_schema(text: str, references: Mapping[str, str], *, is_new: bool) -> AvroSchema:
@@ -193,11 +196,13 @@ class AvroSchema:
         """The normal text: Avro's library ignores the order of aliases and properties."""
         return self.normal_text
 
-    def text_in(self, notation: str) -> str:
+    def text_in_format(self, notation: str) -> str:
         """Return the text; with all definitions if the notation is "resolved"."""
         return self.whole_text if notation == "resolved" else self.text
 
-    def problems_with(self, written: ParsedSchema, names: tuple[str, str]) -> list[str]:
+    def find_read_incompatibilities(
+        self, written: ParsedSchema, names: tuple[str, str]
+    ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(written, AvroSchema)
         return [
@@ -228,31 +233,31 @@ class _Comparison:
         reader = pair.one
         writer = pair.other
         path = pair.context[:PATH_LENGTH_MAX]
-        place = path or "/"
+        shown_path = path or "/"
         if writer.kind == "union":
             yield from self._compare_branches(reader, writer, path)
         elif reader.kind == "union":
-            if not (yield from self._has_reading_branch(reader, writer, path)):
-                yield self._missing_branch(writer, place)
+            if not (yield from self._union_can_read(reader, writer, path)):
+                yield self._missing_branch_problem(writer, shown_path)
         elif reader.kind != writer.kind:
             if writer.kind not in _PROMOTED.get(reader.kind, ()):
                 yield _Problem(
                     "TYPE_MISMATCH",
-                    f"The type (path '{place}') of a field in the {self._reader} schema does not match with "
+                    f"The type (path '{shown_path}') of a field in the {self._reader} schema does not match with "
                     f"the {self._writer} schema",
                     f"reader type: {reader.kind.upper()} not compatible with writer type: "
                     f"{writer.kind.upper()}",
                 )
         elif reader.kind in ("array", "map"):
             part = "items" if reader.kind == "array" else "values"
-            yield from _inner(reader.parts[0], writer.parts[0], f"{path}/{part}")
+            yield from _compare_inner_types(reader.parts[0], writer.parts[0], f"{path}/{part}")
         elif reader.name:
             yield from self._compare_named(reader, writer, path)
-            fields = {each.name: each for each in writer.fields}
+            fields = {field.name: field for field in writer.fields}
             for number, field in enumerate(reader.fields):
                 yield from self._compare_field(field, fields, f"{path}/fields/{number}")
 
-    def _has_reading_branch(
+    def _union_can_read(
         self, union: AvroType, writer: AvroType, path: str
     ) -> Generator[Any, Any, bool]:
         """Return True if a branch reads the type. A named type is tried only if its name fits."""
@@ -260,7 +265,7 @@ class _Comparison:
         if by_name is None:
             by_name = self._branches[id(union)] = {}
             for branch in union.parts:
-                spend(2 + len(branch.aliases))
+                count_steps(2 + len(branch.aliases))
                 for name in (f".{branch.name}", branch.short_name, *branch.aliases):
                     by_name.setdefault(name, []).append(branch)
         # The same full name comes first: types of many namespaces can have one short name.
@@ -273,11 +278,11 @@ class _Comparison:
     def _compare_branches(self, reader: AvroType, writer: AvroType, path: str) -> Comparing:
         for number, branch in enumerate(writer.parts):
             if reader.kind != "union":
-                yield from _inner(reader, branch, path)
+                yield from _compare_inner_types(reader, branch, path)
             elif (yield TypePair(reader, branch, path)):
-                yield self._missing_branch(branch, f"{path}/{number}")
+                yield self._missing_branch_problem(branch, f"{path}/{number}")
 
-    def _missing_branch(self, written: AvroType, path: str) -> _Problem:
+    def _missing_branch_problem(self, written: AvroType, path: str) -> _Problem:
         return _Problem(
             "MISSING_UNION_BRANCH",
             f"The {self._reader} schema is missing a type inside a union field at path '{path}' in "
@@ -288,7 +293,7 @@ class _Comparison:
     def _compare_named(
         self, reader: AvroType, writer: AvroType, path: str
     ) -> Iterator[_Problem]:
-        spend(
+        count_steps(
             len(reader.symbols) + len(writer.symbols) + len(writer.fields) + len(reader.aliases)
         )
         if reader.short_name != writer.short_name and writer.name not in reader.aliases:
@@ -318,10 +323,10 @@ class _Comparison:
         self, field: AvroField, written: Mapping[str, AvroField], path: str
     ) -> Comparing:
         names = (field.name, *field.aliases)
-        spend(1 + len(names))
+        count_steps(1 + len(names))
         other = next((written[name] for name in names if name in written), None)
         if other is not None:
-            yield from _inner(field.type, other.type, f"{path}/type")
+            yield from _compare_inner_types(field.type, other.type, f"{path}/type")
         elif field.default is msgspec.UNSET:
             yield _Problem(
                 "READER_FIELD_MISSING_DEFAULT_VALUE",
@@ -331,7 +336,7 @@ class _Comparison:
             )
 
 
-def _inner(reader: AvroType, writer: AvroType, path: str) -> Comparing:
+def _compare_inner_types(reader: AvroType, writer: AvroType, path: str) -> Comparing:
     """Yield the problems of two inner types."""
     for problem in (yield TypePair(reader, writer, path)):  # noqa: UP028 - a list has no `send`
         yield problem

@@ -13,7 +13,7 @@ from typing import Any, TypeAlias
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import check_depth, parse_json, spend
+from minikafka.schema_registry.schema_limits import check_depth, count_steps, parse_json
 
 PRIMITIVES = frozenset(("null", "boolean", "int", "long", "float", "double", "bytes", "string"))
 _NAMED = frozenset(("record", "error", "enum", "fixed"))
@@ -28,7 +28,7 @@ _DECIMAL = re.compile(
 )
 
 # Attributes of the notation; all others are properties, which a schema keeps.
-_OF_TYPES = frozenset(
+_TYPE_ATTRIBUTES = frozenset(
     (
         "type",
         "name",
@@ -42,8 +42,8 @@ _OF_TYPES = frozenset(
         "values",
     )
 )
-_OF_ENUMS = _OF_TYPES | {"default"}
-_OF_FIELDS = frozenset(("name", "type", "doc", "default", "order", "aliases"))
+_ENUM_ATTRIBUTES = _TYPE_ATTRIBUTES | {"default"}
+_FIELD_ATTRIBUTES = frozenset(("name", "type", "doc", "default", "order", "aliases"))
 
 # The Python types of a default value, by Avro type; other Avro types have a string.
 _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
@@ -114,18 +114,18 @@ def parse_avro(text: str, known: AvroTypes, *, is_new: bool) -> AvroType:
     """Return the type that a text defines, and add its named types to `known`.
 
     Raises:
-        InvalidSchema: the text is no schema.
+        InvalidSchema: the text is not a valid schema.
     """
     if "/" in text:
-        text = _TEXT_OR_COMMENT.sub(_without_comment, text)
-    return _Parser(known, is_new=is_new).whole(parse_json(text))
+        text = _TEXT_OR_COMMENT.sub(_strip_comment, text)
+    return _Parser(known, is_new=is_new).parse_root(parse_json(text))
 
 
-def _without_comment(found: re.Match[str]) -> str:
-    spend()
-    if found[2] is not None:
+def _strip_comment(match: re.Match[str]) -> str:
+    count_steps()
+    if match[2] is not None:
         raise InvalidSchema("this is not JSON: a comment has no end")
-    return found[1] or " "
+    return match[1] or " "
 
 
 class _Parser:
@@ -134,29 +134,31 @@ class _Parser:
     def __init__(self, known: AvroTypes, *, is_new: bool) -> None:
         self._known = known
         self._is_new = is_new
-        self._made: list[AvroType] = []
-        self._repeated: list[AvroType] = []
+        self._parsed_types: list[AvroType] = []
+        self._redefinitions: list[AvroType] = []
         self._primitives = {name: AvroType(name) for name in sorted(PRIMITIVES)}
 
-    def whole(self, node: Any) -> AvroType:
+    def parse_root(self, node: Any) -> AvroType:
         """Return the type of the text's JSON value."""
-        root = self._resolved(self._type(node, "", 0))
-        for kind in self._made:
-            kind.parts = tuple(map(self._resolved, kind.parts))
+        root = self._resolve_name(self._parse_type(node, "", 0))
+        for kind in self._parsed_types:
+            kind.parts = tuple(map(self._resolve_name, kind.parts))
             for field in kind.fields:
-                field.type = self._resolved(field.type)
-            if (repeated := _repeated(each.label for each in kind.parts)) is not None:
+                field.type = self._resolve_name(field.type)
+            if (
+                repeated := _first_duplicate(branch.label for branch in kind.parts)
+            ) is not None:
                 raise InvalidSchema(f"Duplicate in union: {repeated}")
-        for kind in self._repeated:
+        for kind in self._redefinitions:
             if not _is_equal(kind, self._known[kind.name]):
                 raise InvalidSchema(f"Can't redefine: {kind.name}")
         if self._is_new:
-            for kind in self._made:
+            for kind in self._parsed_types:
                 _check_defaults(kind)
         return root
 
-    def _resolved(self, kind: AvroType) -> AvroType:
-        spend()
+    def _resolve_name(self, kind: AvroType) -> AvroType:
+        count_steps()
         if kind.kind != _UNRESOLVED:
             return self._known.get(kind.name, kind)
         for name in kind.aliases:
@@ -164,124 +166,140 @@ class _Parser:
                 return self._known[name]
         raise InvalidSchema(f"Undefined schema: {kind.aliases[0]}")
 
-    def _type(self, node: Any, namespace: str, depth: int) -> AvroType:
+    def _parse_type(self, node: Any, namespace: str, depth: int) -> AvroType:
         check_depth(depth)
-        spend(5 + len(namespace) // 20)
+        count_steps(5 + len(namespace) // 20)
         if isinstance(node, str):
-            return self._named(node, namespace)
+            return self._look_up_name(node, namespace)
         if isinstance(node, list):
-            if any(isinstance(each, list) for each in node):
-                raise InvalidSchema(f"Nested union: {_shown(node)}")
-            parts = [self._type(each, namespace, depth + 1) for each in node]
-            return self._keep(AvroType("union", parts=tuple(parts)))
+            if any(isinstance(branch, list) for branch in node):
+                raise InvalidSchema(f"Nested union: {_json_excerpt(node)}")
+            parts = [self._parse_type(branch, namespace, depth + 1) for branch in node]
+            return self._remember_type(AvroType("union", parts=tuple(parts)))
         if not isinstance(node, dict):
-            raise InvalidSchema(f"Schema not yet supported: {_shown(node)}")
-        kind = _required(node, "type", str, "No type")
+            raise InvalidSchema(f"Schema not yet supported: {_json_excerpt(node)}")
+        kind = _required_attribute(node, "type", str, "No type")
         if kind in PRIMITIVES:
-            return AvroType(kind, properties=_properties(node, _OF_TYPES))
+            return AvroType(kind, properties=_custom_properties(node, _TYPE_ATTRIBUTES))
         if kind in _NAMED:
-            return self._definition(kind, node, namespace, depth)
+            return self._parse_definition(kind, node, namespace, depth)
         if kind not in ("array", "map"):
-            return self._named(kind, namespace)
+            return self._look_up_name(kind, namespace)
         part = "items" if kind == "array" else "values"
         if part not in node:
-            raise InvalidSchema(f"{kind.capitalize()} has no {part} type: {_shown(node)}")
-        inner = self._type(node[part], namespace, depth + 1)
-        return self._keep(
-            AvroType(kind, parts=(inner,), properties=_properties(node, _OF_TYPES))
+            raise InvalidSchema(
+                f"{kind.capitalize()} has no {part} type: {_json_excerpt(node)}"
+            )
+        inner = self._parse_type(node[part], namespace, depth + 1)
+        return self._remember_type(
+            AvroType(
+                kind, parts=(inner,), properties=_custom_properties(node, _TYPE_ATTRIBUTES)
+            )
         )
 
-    def _keep(self, kind: AvroType) -> AvroType:
-        self._made.append(kind)
+    def _remember_type(self, kind: AvroType) -> AvroType:
+        self._parsed_types.append(kind)
         return kind
 
-    def _named(self, name: str, namespace: str) -> AvroType:
+    def _look_up_name(self, name: str, namespace: str) -> AvroType:
         if name in PRIMITIVES:
             return self._primitives[name]
-        names = (_full(name, namespace), name)
+        names = (_full_name(name, namespace), name)
         known = self._known.get(names[0]) or self._known.get(name)
         return known or AvroType(_UNRESOLVED, aliases=names)
 
-    def _definition(self, kind: str, node: dict[str, Any], outer: str, depth: int) -> AvroType:
-        name = _required(node, "name", str, "No name in schema")
-        stated = _text(node, "namespace")
-        name = _full(name, outer if stated is None else stated)
-        found = AvroType(kind, name, _text(node, "doc"))
-        aliases = (_full(alias, found.namespace) for alias in self._aliases(node))
-        found.aliases = tuple(dict.fromkeys(aliases))
-        found.properties = _properties(node, _OF_ENUMS if kind == "enum" else _OF_TYPES)
-        for each in (name, *found.aliases):
-            for part in each.split("."):
+    def _parse_definition(
+        self, kind: str, node: dict[str, Any], outer: str, depth: int
+    ) -> AvroType:
+        name = _required_attribute(node, "name", str, "No name in schema")
+        stated = _string_attribute(node, "namespace")
+        name = _full_name(name, outer if stated is None else stated)
+        named_type = AvroType(kind, name, _string_attribute(node, "doc"))
+        aliases = (
+            _full_name(alias, named_type.namespace) for alias in self._parse_aliases(node)
+        )
+        named_type.aliases = tuple(dict.fromkeys(aliases))
+        named_type.properties = _custom_properties(
+            node, _ENUM_ATTRIBUTES if kind == "enum" else _TYPE_ATTRIBUTES
+        )
+        for full_name in (name, *named_type.aliases):
+            for part in full_name.split("."):
                 self._check_name(part)
-        if not found.short_name:
-            raise InvalidSchema(f"Empty name: {_shown(node)}")
+        if not named_type.short_name:
+            raise InvalidSchema(f"Empty name: {_json_excerpt(node)}")
         if self._is_new and name in PRIMITIVES:
             raise InvalidSchema(f"Schemas may not be named after primitives: {name}")
-        if self._known.setdefault(name, found) is not found:
-            self._repeated.append(found)
+        if self._known.setdefault(name, named_type) is not named_type:
+            self._redefinitions.append(named_type)
         if kind == "enum":
-            self._fill_enum(found, node)
+            self._fill_enum(named_type, node)
         elif kind == "fixed":
-            found.size = _required(node, "size", int, "Invalid or no size")
-            if self._is_new and not 0 <= found.size <= _SIZE_MAX:
+            named_type.size = _required_attribute(node, "size", int, "Invalid or no size")
+            if self._is_new and not 0 <= named_type.size <= _SIZE_MAX:
                 raise InvalidSchema(f"Invalid fixed size of {name}: it is 0 to {_SIZE_MAX}")
         else:
-            fields = _required(node, "fields", list, "Record has no fields")
-            found.fields = tuple([self._field(each, found, depth) for each in fields])
-            if (repeated := _repeated(each.name for each in found.fields)) is not None:
-                raise InvalidSchema(f"Duplicate field {repeated} in record {found.name}")
-        return self._keep(found)
+            fields = _required_attribute(node, "fields", list, "Record has no fields")
+            named_type.fields = tuple(
+                [self._parse_field(field, named_type, depth) for field in fields]
+            )
+            if (
+                repeated := _first_duplicate(field.name for field in named_type.fields)
+            ) is not None:
+                raise InvalidSchema(f"Duplicate field {repeated} in record {named_type.name}")
+        return self._remember_type(named_type)
 
-    def _fill_enum(self, found: AvroType, node: dict[str, Any]) -> None:
-        found.symbols = tuple(_required(node, "symbols", list, "Enum has no symbols"))
-        found.default = _text(node, "default")
-        for symbol in found.symbols:
+    def _fill_enum(self, enum: AvroType, node: dict[str, Any]) -> None:
+        enum.symbols = tuple(_required_attribute(node, "symbols", list, "Enum has no symbols"))
+        enum.default = _string_attribute(node, "default")
+        for symbol in enum.symbols:
             self._check_name(symbol)
-        if (repeated := _repeated(found.symbols)) is not None:
+        if (repeated := _first_duplicate(enum.symbols)) is not None:
             raise InvalidSchema(f"Duplicate enum symbol: {repeated}")
-        if found.default is not None and found.default not in found.symbols:
+        if enum.default is not None and enum.default not in enum.symbols:
             raise InvalidSchema(
-                f"The Enum Default: {found.default} is not in the enum symbol set: "
-                f"{_shown(found.symbols)}"
+                f"The Enum Default: {enum.default} is not in the enum symbol set: "
+                f"{_json_excerpt(enum.symbols)}"
             )
 
-    def _field(self, node: Any, record: AvroType, depth: int) -> AvroField:
-        spend(5)
-        name = _required(node, "name", str, "No field name")
+    def _parse_field(self, node: Any, record: AvroType, depth: int) -> AvroField:
+        count_steps(5)
+        name = _required_attribute(node, "name", str, "No field name")
         self._check_name(name)
         if "type" not in node:
-            raise InvalidSchema(f"No field type: {_shown(node)}")
-        kind = self._type(node["type"], record.namespace, depth + 1)
+            raise InvalidSchema(f"No field type: {_json_excerpt(node)}")
+        kind = self._parse_type(node["type"], record.namespace, depth + 1)
         default = node.get("default", msgspec.UNSET)
         if kind.kind in ("float", "double") and isinstance(default, str):
-            default = _number(default)
+            default = _parse_number(default)
         order = str(node.get("order", "ascending")).lower()
         if order not in ("ascending", "descending", "ignore"):
             raise InvalidSchema(f"field {name} has the unknown order {order:.200}")
-        properties = _properties(node, _OF_FIELDS)
-        aliases = self._aliases(node)
-        return AvroField(name, kind, _text(node, "doc"), default, order, aliases, properties)
+        properties = _custom_properties(node, _FIELD_ATTRIBUTES)
+        aliases = self._parse_aliases(node)
+        return AvroField(
+            name, kind, _string_attribute(node, "doc"), default, order, aliases, properties
+        )
 
-    def _aliases(self, node: dict[str, Any]) -> tuple[str, ...]:
+    def _parse_aliases(self, node: dict[str, Any]) -> tuple[str, ...]:
         if "aliases" not in node:
             return ()
-        stated = _required(node, "aliases", list, "aliases not an array")
-        names = [each for each in stated if isinstance(each, str)]
+        stated = _required_attribute(node, "aliases", list, "aliases not an array")
+        names = [alias for alias in stated if isinstance(alias, str)]
         if self._is_new and len(names) < len(stated):
-            raise InvalidSchema(f"alias not a string: {_shown(stated)}")
-        spend(len(names))
+            raise InvalidSchema(f"alias not a string: {_json_excerpt(stated)}")
+        count_steps(len(names))
         return tuple(dict.fromkeys(names))
 
     def _check_name(self, name: object) -> None:
-        spend()
+        count_steps()
         if not isinstance(name, str) or (self._is_new and not _NAME.match(name)):
             raise InvalidSchema(
-                f"Illegal name {_shown(name)}: a name has letters, digits and underscores, and "
+                f"Illegal name {_json_excerpt(name)}: a name has letters, digits and underscores, and "
                 "does not begin with a digit"
             )
 
 
-def _number(text: str) -> float | str:
+def _parse_number(text: str) -> float | str:
     """Return the number in a text, as Java reads it. NaN and the infinities stay texts."""
     if not _DECIMAL.fullmatch(text.strip()):
         return text
@@ -296,27 +314,40 @@ def _check_defaults(record: AvroType) -> None:
         value = field.default
         if field.type.kind in ("float", "double") and value in ("NaN", "Infinity", "-Infinity"):
             continue
-        if value is not msgspec.UNSET and not _fits(value, field.type, 0):
+        if value is not msgspec.UNSET and not _is_valid_default(value, field.type, 0):
             raise InvalidSchema(
-                f"Invalid default for field {field.name}: {_shown(value)} not a "
+                f"Invalid default for field {field.name}: {_json_excerpt(value)} not a "
                 f"{field.type.label} ({record.name})"
             )
 
 
 def _is_equal(one: AvroType, other: AvroType) -> bool:
     """Return whether two definitions are equal for Avro, which ignores `doc` and aliases."""
-    spend(3 + len(one.symbols))
+    count_steps(3 + len(one.symbols))
     if one is other:
         return True
     facts = [
-        (each.kind, each.name, each.size, each.symbols, each.properties, len(each.parts))
-        for each in (one, other)
+        (
+            definition.kind,
+            definition.name,
+            definition.size,
+            definition.symbols,
+            definition.properties,
+            len(definition.parts),
+        )
+        for definition in (one, other)
     ]
     fields = [
-        [(field.name, field.default, field.order, field.properties) for field in each.fields]
-        for each in (one, other)
+        [
+            (field.name, field.default, field.order, field.properties)
+            for field in definition.fields
+        ]
+        for definition in (one, other)
     ]
-    inner = [(*each.parts, *(field.type for field in each.fields)) for each in (one, other)]
+    inner = [
+        (*definition.parts, *(field.type for field in definition.fields))
+        for definition in (one, other)
+    ]
     return (
         facts[0] == facts[1]
         and fields[0] == fields[1]
@@ -324,7 +355,7 @@ def _is_equal(one: AvroType, other: AvroType) -> bool:
     )
 
 
-def _repeated(names: Iterable[str]) -> str | None:
+def _first_duplicate(names: Iterable[str]) -> str | None:
     """Return the first name that occurs twice, or None."""
     seen: set[str] = set()
     for name in names:
@@ -334,53 +365,55 @@ def _repeated(names: Iterable[str]) -> str | None:
     return None
 
 
-def _full(name: str, namespace: str) -> str:
+def _full_name(name: str, namespace: str) -> str:
     """Return the full name. A name with a dot has its own namespace, which can be empty."""
-    spend(len(namespace) // 20)
+    count_steps(len(namespace) // 20)
     if "." in name or not namespace:
         return name[1:] if name.rfind(".") == 0 else name
     return f"{namespace}.{name}"
 
 
-def _text(node: dict[str, Any], name: str) -> str | None:
+def _string_attribute(node: dict[str, Any], name: str) -> str | None:
     """Return an attribute if it is a text; Avro ignores other values."""
     value = node.get(name)
     return value if isinstance(value, str) else None
 
 
-def _required(node: Any, name: str, kind: type, message: str) -> Any:
+def _required_attribute(node: Any, name: str, kind: type, message: str) -> Any:
     value = node.get(name) if isinstance(node, dict) else None
     if not isinstance(value, kind) or isinstance(value, bool):
-        raise InvalidSchema(f"{message}: {_shown(node)}")
+        raise InvalidSchema(f"{message}: {_json_excerpt(node)}")
     return value
 
 
-def _properties(node: dict[str, Any], reserved: frozenset[str]) -> dict[str, Any]:
+def _custom_properties(node: dict[str, Any], reserved: frozenset[str]) -> dict[str, Any]:
     return {name: value for name, value in node.items() if name not in reserved}
 
 
-def _shown(node: object) -> str:
+def _json_excerpt(node: object) -> str:
     text = msgspec.json.encode(node).decode()
     return text if len(text) <= 200 else f"{text[:200]}…"
 
 
-def _fits(value: Any, kind: AvroType, depth: int) -> bool:
+def _is_valid_default(value: Any, kind: AvroType, depth: int) -> bool:
     """Return whether a default value in JSON has the type."""
     check_depth(depth)  # the defaults of fields can lead to each other
-    spend(2)
+    count_steps(2)
     match kind.kind:
         case "int" | "long":
             limit = 2**31 if kind.kind == "int" else 2**63
             return type(value) is int and -limit <= value < limit
         case "union":
-            return any(_fits(value, branch, depth + 1) for branch in kind.parts)
+            return any(_is_valid_default(value, branch, depth + 1) for branch in kind.parts)
         case "array" | "map":
             fits = isinstance(value, list if kind.kind == "array" else dict)
             parts = value.values() if isinstance(value, dict) else value
-            return fits and all(_fits(each, kind.parts[0], depth + 1) for each in parts)
+            return fits and all(
+                _is_valid_default(item, kind.parts[0], depth + 1) for item in parts
+            )
         case "record" | "error":
             return isinstance(value, dict) and all(
-                _fits(value.get(each.name, each.default), each.type, depth + 1)
-                for each in kind.fields
+                _is_valid_default(value.get(field.name, field.default), field.type, depth + 1)
+                for field in kind.fields
             )
     return type(value) in _PYTHON_TYPES.get(kind.kind, (str,))

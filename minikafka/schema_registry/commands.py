@@ -31,8 +31,8 @@ from minikafka.schema_registry.records import (
     SchemaReference,
     StoredSchema,
     SubjectKey,
-    checked_metadata,
-    checked_rules,
+    validate_metadata,
+    validate_rules,
 )
 from minikafka.schema_registry.schema_reading import SchemaReader, incompatibilities
 from minikafka.schema_registry.state import RegistryState
@@ -67,12 +67,12 @@ class SchemaRequest(Struct, rename="camel"):
     def __post_init__(self) -> None:
         if self.schema_tags_to_add or self.schema_tags_to_remove or self.propagate_schema_tags:
             raise not_supported("changes of tags in a schema")
-        self.metadata = None if self.metadata is None else checked_metadata(self.metadata)
-        self.rule_set = None if self.rule_set is None else checked_rules(self.rule_set)
+        self.metadata = None if self.metadata is None else validate_metadata(self.metadata)
+        self.rule_set = None if self.rule_set is None else validate_rules(self.rule_set)
 
 
 class RegistryCommands:
-    """The commands on one state."""
+    """The registry's operations, decided against one `RegistryState`."""
 
     def __init__(self, state: RegistryState) -> None:
         self._state = state
@@ -113,9 +113,9 @@ class RegistryCommands:
     ) -> Decision[StoredSchema]:
         imports = self._check_mode(subject, request)
         state = self._state
-        kept = state.versions(subject)
+        live_versions = state.versions(subject)
         config = self.config_in_scope(subject)
-        schema, parsed = self._prepared(
+        schema, parsed = self._prepare_schema(
             subject, request, is_new=not imports, normalize=normalize
         )
         wanted = request.version or 0
@@ -124,7 +124,7 @@ class RegistryCommands:
             if same is not None and request.id in (None, -1, same.id):
                 return Decision((), same)
         if not imports and not force:
-            problems = incompatibilities(self.reader, config, parsed, schema, kept)
+            problems = incompatibilities(self.reader, config, parsed, schema, live_versions)
             if problems:
                 raise incompatible(subject, problems)
         used = state.versions(subject, deleted=True)
@@ -132,24 +132,28 @@ class RegistryCommands:
         if wanted > 0 and wanted != version and not imports:
             raise invalid_schema("Version is not one more than previous version")
         context = SubjectName.parse(subject).context
-        new_id = self._id_for(context, schema, request)
+        new_id = self._choose_schema_id(context, schema, request)
         schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
-        _check_numbers(schema)
+        _check_id_and_version_range(schema)
         replaced = state.version(subject, schema.version, deleted=True)
         if replaced is not None and replaced.content != schema.content:
-            self._check_unused(SchemaKey(subject, schema.version), (), deleted=True)
+            self._check_unreferenced(SchemaKey(subject, schema.version), (), deleted=True)
         records: list[RegistryRecord] = []
         if context != DEFAULT_CONTEXT and context not in state.contexts:
             content = {"tenant": "default", "context": context}
             records.append(RegistryRecord(ContextKey(context), content))
         for old in used:
             key = SchemaKey(subject, old.version)
-            if old.deleted and old.id == new_id and not state.users_of(key, deleted=True):
+            if (
+                old.deleted
+                and old.id == new_id
+                and not state.schemas_referencing(key, deleted=True)
+            ):
                 records.append(RegistryRecord(key, None))
         records.append(RegistryRecord(SchemaKey(subject, schema.version), schema))
         return Decision(tuple(records), schema)
 
-    def problems(
+    def find_incompatibilities(
         self,
         subject: str,
         request: SchemaRequest,
@@ -160,7 +164,9 @@ class RegistryCommands:
         """Return why a schema is incompatible with some versions, by the rules of `register`."""
         if not (request.schema or "").strip():
             raise invalid_schema("Empty schema")
-        schema, parsed = self._prepared(subject, request, is_new=True, normalize=normalize)
+        schema, parsed = self._prepare_schema(
+            subject, request, is_new=True, normalize=normalize
+        )
         return incompatibilities(
             self.reader, self.config_in_scope(subject), parsed, schema, earlier
         )
@@ -176,68 +182,70 @@ class RegistryCommands:
         """Return the latest version of a subject that has the schema of a request, or None."""
         if not (request.schema or "").strip():
             return None
-        filled, _ = self._prepared(subject, request, is_new=False, normalize=normalize)
+        filled, _ = self._prepare_schema(subject, request, is_new=False, normalize=normalize)
         stated = replace(
             filled, metadata=request.metadata or None, rule_set=request.rule_set or None
         )
-        found = self.find_equal(subject, stated, deleted=deleted)
-        if found is None and stated != filled:
+        match = self.find_equal(subject, stated, deleted=deleted)
+        if match is None and stated != filled:
             return self.find_equal(subject, filled, deleted=deleted)
-        return found
+        return match
 
-    def _prepared(
+    def _prepare_schema(
         self, subject: str, request: SchemaRequest, *, is_new: bool, normalize: bool
     ) -> tuple[StoredSchema, ParsedSchema]:
         """Return the schema that a request would store, and the parsed schema."""
         config = self.config_in_scope(subject)
-        candidate = self._candidate(subject, request, self._state.versions(subject), config)
+        candidate = self._schema_from_request(
+            subject, request, self._state.versions(subject), config
+        )
         is_lenient = (
             candidate.schema_type == "AVRO" and config.get("validateNewSchemas") is False
         )
-        return self.reader.canonical(
+        return self.reader.canonicalize(
             candidate,
             is_new=is_new and not is_lenient,
             normalize=normalize or bool(config.get("normalize")),
         )
 
     def _check_mode(self, subject: str, request: SchemaRequest) -> bool:
-        """Return whether the subject imports schemas with their ids."""
+        """Raise an error if the mode forbids the request. Return True in import mode."""
         mode = self.mode_in_scope(subject)
-        place = f"Subject {subject} in context {SubjectName.parse(subject).prefix}"
+        description = f"Subject {subject} in context {SubjectName.parse(subject).prefix}"
         if mode.startswith("READONLY"):
-            raise not_permitted(f"{place} is in read-only mode")
+            raise not_permitted(f"{description} is in read-only mode")
         if request.id is not None and request.id >= 0:
             if mode not in _IMPORTING:
-                raise not_permitted(f"{place} is not in import mode")
+                raise not_permitted(f"{description} is not in import mode")
         elif mode != "READWRITE":
-            raise not_permitted(f"{place} is not in read-write mode")
+            raise not_permitted(f"{description} is not in read-write mode")
         return mode in _IMPORTING
 
-    def _candidate(
+    def _schema_from_request(
         self,
         subject: str,
         request: SchemaRequest,
-        kept: Sequence[StoredSchema],
+        live_versions: Sequence[StoredSchema],
         config: Mapping[str, Any],
     ) -> StoredSchema:
         """Return the schema of a request, with missing parts from the latest version."""
-        latest = kept[-1] if kept else None
+        latest = live_versions[-1] if live_versions else None
         if not (request.schema or "").strip():
             if latest is None:
                 raise invalid_schema("Empty schema")
-            found = replace(latest, version=0, id=-1)
+            candidate = replace(latest, version=0, id=-1)
         else:
             kind = request.schema_type or "AVRO"
             references = request.references or ()
-            found = StoredSchema(subject, 0, -1, request.schema or "", kind, references)
+            candidate = StoredSchema(subject, 0, -1, request.schema or "", kind, references)
         before = (None, None) if latest is None else (latest.metadata, latest.rule_set)
-        metadata = _merged(
+        metadata = _merge_defaults_and_overrides(
             config, "Metadata", before[0] if request.metadata is None else request.metadata
         )
-        rules = _merged(
+        rules = _merge_defaults_and_overrides(
             config, "RuleSet", before[1] if request.rule_set is None else request.rule_set
         )
-        return replace(found, metadata=metadata, rule_set=rules)
+        return replace(candidate, metadata=metadata, rule_set=rules)
 
     def find_equal(
         self, subject: str, schema: StoredSchema, *, deleted: bool = False
@@ -252,14 +260,16 @@ class RegistryCommands:
             if old.content == content:
                 return old
         for old in reversed(versions):
-            if self.reader.means_the_same(schema, old):
+            if self.reader.is_equivalent(schema, old):
                 return old
         return None
 
-    def _id_for(self, context: str, schema: StoredSchema, request: SchemaRequest) -> int:
+    def _choose_schema_id(
+        self, context: str, schema: StoredSchema, request: SchemaRequest
+    ) -> int:
         if request.id is None or request.id < 0:
             return self._state.id_of(context, schema.content) or self._state.next_id(context)
-        for other in self._state.with_id(context, request.id):
+        for other in self._state.find_by_id(context, request.id):
             if other.content != schema.content:
                 raise not_permitted(
                     f"Overwrite new schema with id {request.id} in context {context} is not "
@@ -270,24 +280,24 @@ class RegistryCommands:
     # --- delete ----------------------------------------------------------------------------
 
     def delete_subject(self, subject: str, *, permanent: bool) -> Decision[list[int]]:
-        """Hide all versions of a subject, or remove the hidden ones; return their numbers."""
+        """Soft-delete or permanently delete a subject, and return its version numbers."""
         state = self._state
         known = state.versions(subject, deleted=True)
-        kept = state.versions(subject)
+        live_versions = state.versions(subject)
         if not known:
             raise subject_not_found(subject)
-        if not kept and not permanent:
+        if not live_versions and not permanent:
             raise RegistryError(
                 40404,
                 f"Subject '{subject}' was soft deleted.Set permanent=true to delete permanently",
             )
         self._check_writable(subject)
-        affected = known if permanent else kept
+        affected = known if permanent else live_versions
         for schema in affected:
-            self._check_unused(
+            self._check_unreferenced(
                 SchemaKey(subject, schema.version), (subject,), deleted=permanent
             )
-        if permanent and kept:
+        if permanent and live_versions:
             raise RegistryError(
                 40405,
                 f"Subject '{subject}' was not deleted first before being permanently deleted",
@@ -298,11 +308,13 @@ class RegistryCommands:
             return Decision(
                 (RegistryRecord(SubjectKey("DELETE_SUBJECT", subject), value),), numbers
             )
-        records = [RegistryRecord(SchemaKey(subject, each), None) for each in reversed(numbers)]
-        return Decision((*records, *self._settings_removed(subject)), numbers)
+        records = [
+            RegistryRecord(SchemaKey(subject, number), None) for number in reversed(numbers)
+        ]
+        return Decision((*records, *self._settings_tombstones(subject)), numbers)
 
     def delete_version(self, subject: str, version: int, *, permanent: bool) -> Decision[int]:
-        """Hide a version of a subject, or remove a hidden one; return its number."""
+        """Soft-delete or permanently delete a version, and return its number."""
         state = self._state
         schema = state.version(subject, version, deleted=True)
         if schema is None:
@@ -315,7 +327,7 @@ class RegistryCommands:
             )
         self._check_writable(subject)
         key = SchemaKey(subject, schema.version)
-        self._check_unused(key, (), deleted=permanent)
+        self._check_unreferenced(key, (), deleted=permanent)
         if not permanent:
             hidden = replace(schema, deleted=True)
             return Decision((RegistryRecord(key, hidden),), schema.version)
@@ -325,7 +337,7 @@ class RegistryCommands:
             )
         records: tuple[RegistryRecord, ...] = (RegistryRecord(key, None),)
         if len(state.versions(subject, deleted=True)) == 1:
-            records += self._settings_removed(subject)
+            records += self._settings_tombstones(subject)
         return Decision(records, schema.version)
 
     def _check_writable(self, subject: str) -> None:
@@ -333,9 +345,11 @@ class RegistryCommands:
             context = SubjectName.parse(subject).prefix
             raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
 
-    def _check_unused(self, key: SchemaKey, removed: Collection[str], *, deleted: bool) -> None:
+    def _check_unreferenced(
+        self, key: SchemaKey, removed: Collection[str], *, deleted: bool
+    ) -> None:
         """Raise an error if a schema outside of the `removed` subjects refers to a version."""
-        users = self._state.users_of(key, deleted=deleted)
+        users = self._state.schemas_referencing(key, deleted=deleted)
         if any(user.subject not in removed for user in users):
             raise RegistryError(
                 42206,
@@ -343,7 +357,7 @@ class RegistryCommands:
                 f"subject={key.subject},version={key.version}}}.",
             )
 
-    def _settings_removed(self, subject: str) -> tuple[RegistryRecord, ...]:
+    def _settings_tombstones(self, subject: str) -> tuple[RegistryRecord, ...]:
         keys = (SubjectKey("MODE", subject), SubjectKey("CONFIG", subject))
         return tuple(RegistryRecord(key, None) for key in keys if self._state.setting(*key))
 
@@ -352,7 +366,7 @@ class RegistryCommands:
     def config_in_scope(self, subject: str | None) -> Mapping[str, Any]:
         """Return the settings that apply to a subject."""
         own = self._state.setting("CONFIG", subject)
-        found = (
+        settings = (
             own if own is not None else self._state.setting_in_scope("CONFIG", subject) or {}
         )
         shared = self._state.setting("CONFIG", None) or {}
@@ -366,14 +380,14 @@ class RegistryCommands:
             )
             if own is not None and name in shared
         }
-        return {"compatibilityLevel": _DEFAULT_LEVEL, **inherited, **_stated(found)}
+        return {"compatibilityLevel": _DEFAULT_LEVEL, **inherited, **_without_subject(settings)}
 
     def config(self, subject: str | None) -> Mapping[str, Any] | None:
-        """Return the settings of a subject itself, or None; without one, those of all subjects."""
-        found = self._state.setting("CONFIG", subject)
-        if found is None and subject is not None:
+        """Return a subject's own settings or None; for no subject, the default settings."""
+        settings = self._state.setting("CONFIG", subject)
+        if settings is None and subject is not None:
             return None
-        return {"compatibilityLevel": _DEFAULT_LEVEL, **_stated(found or {})}
+        return {"compatibilityLevel": _DEFAULT_LEVEL, **_without_subject(settings or {})}
 
     def update_config(
         self, subject: str | None, changes: Mapping[str, Any]
@@ -386,19 +400,19 @@ class RegistryCommands:
         kept = {name: value for name, value in merged.items() if value is not None}
         value = kept if subject is None else {"subject": subject, **kept}
         key = SubjectKey("CONFIG", subject)
-        return Decision((RegistryRecord(key, value),), _stated(value))
+        return Decision((RegistryRecord(key, value),), _without_subject(value))
 
     def mode_in_scope(self, subject: str | None) -> str:
         """Return the mode that applies to a subject."""
-        found = self._state.setting_in_scope("MODE", subject)
-        return "READWRITE" if found is None else str(found["mode"])
+        setting = self._state.setting_in_scope("MODE", subject)
+        return "READWRITE" if setting is None else str(setting["mode"])
 
     def mode(self, subject: str | None) -> str | None:
-        """Return the mode of a subject itself, or None; without one, that of all subjects."""
-        found = self._state.setting("MODE", subject)
-        if found is None:
+        """Return a subject's own mode or None; for no subject, the default mode."""
+        setting = self._state.setting("MODE", subject)
+        if setting is None:
             return None if subject is not None else "READWRITE"
-        return str(found["mode"])
+        return str(setting["mode"])
 
     def set_mode(self, subject: str | None, mode: str, *, force: bool) -> Decision[str]:
         """Set the mode. Importing needs an empty subject, unless `force`."""
@@ -410,7 +424,9 @@ class RegistryCommands:
             names = self._state.subjects_in(subject, deleted=True)
             for name in names:
                 for schema in self._state.versions(name, deleted=True):
-                    self._check_unused(SchemaKey(name, schema.version), names, deleted=True)
+                    self._check_unreferenced(
+                        SchemaKey(name, schema.version), names, deleted=True
+                    )
                     records.append(RegistryRecord(SchemaKey(name, schema.version), None))
             cleared = {} if subject is None else {"subject": subject}
             records.append(RegistryRecord(SubjectKey("CLEAR_SUBJECT", subject), cleared))
@@ -428,16 +444,16 @@ class RegistryCommands:
             subject: a subject or a context.
             recursive: for a context, also remove the setting of each of its subjects.
         """
-        places = [subject]
+        scopes = [subject]
         context, name = SubjectName.parse(subject or "")
         if recursive and not name:
-            places += [
-                each
-                for each in self._state.places_with(kind)
-                if each != subject and SubjectName.parse(each).context == context
+            scopes += [
+                scope
+                for scope in self._state.scopes_with_setting(kind)
+                if scope != subject and SubjectName.parse(scope).context == context
             ]
         return Decision(
-            tuple(RegistryRecord(SubjectKey(kind, each), None) for each in places), None
+            tuple(RegistryRecord(SubjectKey(kind, scope), None) for scope in scopes), None
         )
 
     def delete_context(self, context: str) -> Decision[None]:
@@ -448,7 +464,7 @@ class RegistryCommands:
         return Decision((RegistryRecord(ContextKey(context), None),), None)
 
 
-def _check_numbers(schema: StoredSchema) -> None:
+def _check_id_and_version_range(schema: StoredSchema) -> None:
     if max(schema.version, schema.id) >= 2**31:
         raise not_permitted(
             f"An import has used the highest id or version for subject {schema.subject}: use "
@@ -456,12 +472,12 @@ def _check_numbers(schema: StoredSchema) -> None:
         )
 
 
-def _stated(config: Mapping[str, Any]) -> dict[str, Any]:
+def _without_subject(config: Mapping[str, Any]) -> dict[str, Any]:
     """Return the settings of a stored value."""
     return {name: value for name, value in config.items() if name != "subject"}
 
 
-def _merged(
+def _merge_defaults_and_overrides(
     config: Mapping[str, Any], part: str, stated: Mapping[str, Any] | None
 ) -> dict[str, Any] | None:
     """Return metadata or rules with the defaults and the overrides of the config."""
@@ -473,8 +489,8 @@ def _merged(
                 value = {**old, **value}
             elif isinstance(old, list):  # names, or rules with names
                 by_name = {
-                    each if name == "sensitive" else each.get("name"): each
-                    for each in old + value
+                    entry if name == "sensitive" else entry.get("name"): entry
+                    for entry in old + value
                 }
                 value = list(by_name.values())
             merged[name] = value

@@ -14,7 +14,7 @@ from typing import NoReturn, TypeAlias
 
 from minikafka.core.groups.re2 import PERL, POSIX, Part, Program, ProgramBuilder, RegexError
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.schema_limits import count_steps
 
 _Class: TypeAlias = Callable[[str], bool]
 
@@ -56,7 +56,7 @@ class JavaPattern:
 
     def __init__(self, pattern: str) -> None:
         self._parser = _Parser(pattern)
-        self._part = self._parser.whole()
+        self._part = self._parser.parse()
         self._program: Program | None = None
 
     def is_found_in(self, text: str) -> bool:
@@ -66,14 +66,14 @@ class JavaPattern:
             UnsupportedPattern: the pattern cannot be searched in linear time.
         """
         if self._program is None:
-            self._program = self._parser.compiled(self._part)
+            self._program = self._parser.compile(self._part)
         return _search(self._program, text, 0, anywhere=True)
 
 
 def _search(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
     threads = program.first_threads
     for position in range(begin, len(text) + 1):
-        spend(3 + len(program) // 4)
+        count_steps(3 + len(program) // 4)
         threads, ends = program.advance(threads, text, position)
         threads += program.first_threads if anywhere else ()
         if ends or not threads:
@@ -85,46 +85,46 @@ def _is_word(text: str, position: int) -> bool:
     return 0 <= position < len(text) and (text[position].isalnum() or text[position] == "_")
 
 
-def _among(mask: int) -> _Class:
+def _class_from_mask(mask: int) -> _Class:
     return lambda char: bool(mask >> ord(char) & 1)
 
 
-def _opposite(members: _Class) -> _Class:
+def _negate_class(members: _Class) -> _Class:
     return lambda char: not members(char)
 
 
 _CLASSES: dict[str, _Class] = {
-    "d": _among(PERL["d"]),
-    "w": _among(PERL["w"]),
-    "s": _among(POSIX["space"]),
+    "d": _class_from_mask(PERL["d"]),
+    "w": _class_from_mask(PERL["w"]),
+    "s": _class_from_mask(POSIX["space"]),
     "h": lambda char: char == "\t" or unicodedata.category(char) == "Zs",
     "v": lambda char: char in f"{_LINE_ENDS}\v\f",
 }
 
 
-def _unquoted(found: re.Match[str]) -> str:
-    spend()
-    return found[0] if found[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in found[1])
+def _expand_quoted_literal(match: re.Match[str]) -> str:
+    count_steps()
+    return match[0] if match[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in match[1])
 
 
 class _Parser:
     def __init__(self, pattern: str) -> None:
         self._shown = pattern if len(pattern) <= 200 else f"{pattern[:200]}…"
-        self._text = _QUOTE_OR_ESCAPE.sub(_unquoted, pattern)
+        self._text = _QUOTE_OR_ESCAPE.sub(_expand_quoted_literal, pattern)
         self._at = 0
         self._build = ProgramBuilder()
         self._flags = ""
         self._names: set[str] = set()
         self._unsupported = ""
 
-    def whole(self) -> Part:
+    def parse(self) -> Part:
         """Read the whole pattern."""
-        part = self._alternatives(0)
-        if self._next():
+        part = self._parse_alternatives(0)
+        if self._peek():
             self._fail("unmatched closing parenthesis")
         return part
 
-    def compiled(self, part: Part) -> Program:
+    def compile(self, part: Part) -> Program:
         """Return the program of a part."""
         try:
             if self._unsupported:
@@ -134,7 +134,7 @@ class _Parser:
             raise UnsupportedPattern(
                 f"the pattern {self._shown!r} cannot be compared with a text: {error}"
             ) from None
-        spend(len(program))
+        count_steps(len(program))
         return program
 
     def _fail(self, problem: str) -> NoReturn:
@@ -142,38 +142,38 @@ class _Parser:
             f"the pattern {self._shown!r} is not a regular expression of Java: {problem}"
         )
 
-    def _next(self) -> str:
+    def _peek(self) -> str:
         return self._text[self._at : self._at + 1]
 
     def _skip(self, text: str) -> bool:
-        found = self._text.startswith(text, self._at)
-        self._at += len(text) if found else 0
-        return found
+        is_next = self._text.startswith(text, self._at)
+        self._at += len(text) if is_next else 0
+        return is_next
 
-    def _read(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
-        found = pattern.match(self._text, self._at)
-        self._at = found.end() if found else self._at
-        return found
+    def _consume_match(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        match = pattern.match(self._text, self._at)
+        self._at = match.end() if match else self._at
+        return match
 
-    def _alternatives(self, depth: int) -> Part:
+    def _parse_alternatives(self, depth: int) -> Part:
         if depth > _NEST_MAX:
             self._fail(f"groups are nested more than {_NEST_MAX} levels deep")
         sequences: list[list[Part]] = [[]]
-        while self._next() not in ("", ")"):
-            spend(15)
+        while self._peek() not in ("", ")"):
+            count_steps(15)
             if self._skip("|"):
                 sequences.append([])
-            elif "x" in self._flags and self._next() in "# \t\r\n":
-                end = self._text.find("\n", self._at) if self._next() == "#" else self._at
+            elif "x" in self._flags and self._peek() in "# \t\r\n":
+                end = self._text.find("\n", self._at) if self._peek() == "#" else self._at
                 self._at = len(self._text) if end < 0 else end + 1
-            elif (atom := self._atom(depth)) is not None:
-                sequences[-1].append(self._repeated(atom))
-        return self._build.either([self._build.sequence(each) for each in sequences])
+            elif (atom := self._parse_atom(depth)) is not None:
+                sequences[-1].append(self._parse_quantifier(atom))
+        return self._build.either([self._build.sequence(parts) for parts in sequences])
 
-    def _repeated(self, part: Part) -> Part:
-        counts = self._read(_COUNTS)
+    def _parse_quantifier(self, part: Part) -> Part:
+        counts = self._consume_match(_COUNTS)
         if counts is None:
-            if self._next() == "{":
+            if self._peek() == "{":
                 self._fail("illegal repetition; write \\{ for a brace")
             return part
         if self._skip("+"):
@@ -188,46 +188,48 @@ class _Parser:
             self._fail("illegal repetition range")
         return self._build.repeat(part, low, high)
 
-    def _atom(self, depth: int) -> Part | None:
+    def _parse_atom(self, depth: int) -> Part | None:
         """Read an atom, or return None if it only sets flags."""
-        char = self._next()
+        char = self._peek()
         if char == "{":
             return self._build.sequence([])  # Java repeats an empty text
         if char in "*+?":
             self._fail(f"dangling meta character {char}")
         if self._skip("("):
-            return self._group(depth)
+            return self._parse_group(depth)
         for mark in (char, self._text[self._at : self._at + 2]):
             if mark in _CHECKS and self._skip(mark):
                 return self._build.check(_CHECKS[mark])
         if self._skip("."):
             ends = "" if "s" in self._flags else _LINE_ENDS
-            return self._one_of(lambda char: char not in ends)
-        if self._is_irregular_escape():
+            return self._build_class_matcher(lambda char: char not in ends)
+        if self._skip_unsupported_escape():
             self._unsupported = "back references, \\R and \\X"
             return self._build.sequence([])
-        item = self._item(depth)
-        return self._one_of(self._range(item, item) if isinstance(item, str) else item)
+        item = self._parse_character_or_class(depth)
+        return self._build_class_matcher(
+            self._class_from_range(item, item) if isinstance(item, str) else item
+        )
 
-    def _is_irregular_escape(self) -> bool:
+    def _skip_unsupported_escape(self) -> bool:
         if self._skip("\\k<"):
             end = self._text.find(">", self._at)
             if end < 0 or self._text[self._at : end] not in self._names:
                 self._fail("a named group does not exist")
             self._at = end + 1
             return True
-        return self._next() == "\\" and any(self._skip(f"\\{each}") for each in "123456789RX")
+        return self._peek() == "\\" and any(self._skip(f"\\{char}") for char in "123456789RX")
 
-    def _one_of(self, members: _Class) -> Part:
+    def _build_class_matcher(self, members: _Class) -> Part:
         check = self._build.check(lambda text, at: at < len(text) and members(text[at]))
         return self._build.sequence([check, self._build.char(_ANY)])
 
-    def _group(self, depth: int) -> Part | None:
+    def _parse_group(self, depth: int) -> Part | None:
         outer = self._flags
         kind = None
-        if self._next() == "?":
-            found = self._read(_GROUP) or self._fail("unknown kind of group")
-            kind, name, added, removed, end = found.groups()
+        if self._peek() == "?":
+            match = self._consume_match(_GROUP) or self._fail("unknown kind of group")
+            kind, name, added, removed, end = match.groups()
             if name in self._names:
                 self._fail(f"the group {name} is defined twice")
             self._names.update([name] if name else ())
@@ -236,77 +238,77 @@ class _Parser:
                 self._unsupported = "other flags than i and s"
             if end == ")":
                 return None
-        part = self._alternatives(depth + 1)
+        part = self._parse_alternatives(depth + 1)
         self._flags = outer
         if not self._skip(")"):
             self._fail("unclosed group")
         if kind in ("=", "!"):
-            return self._lookahead(part, wanted=kind == "=")
+            return self._build_lookahead(part, wanted=kind == "=")
         if kind is not None:
             self._unsupported = "lookbehinds and atomic groups"
         return part
 
-    def _lookahead(self, part: Part, *, wanted: bool) -> Part:
+    def _build_lookahead(self, part: Part, *, wanted: bool) -> Part:
         programs: list[Program] = []
 
         def check(text: str, position: int) -> bool:
             if not programs:
-                programs.append(self.compiled(part))
+                programs.append(self.compile(part))
             return _search(programs[0], text, position, anywhere=False) == wanted
 
         return self._build.check(check)
 
     # --- characters ------------------------------------------------------------------------
 
-    def _item(self, depth: int) -> str | _Class:
+    def _parse_character_or_class(self, depth: int) -> str | _Class:
         """Read one character, or a class."""
         if self._skip("["):
-            return self._class(depth + 1)
+            return self._parse_class(depth + 1)
         is_escaped = self._skip("\\")
-        if is_escaped and (found := self._read(_CODE)):
-            return self._character(found)
-        if is_escaped and (found := self._read(_PROPERTY)):
-            members = self._property(found[2] or found[3])
-            return members if found[1] == "p" else _opposite(members)
-        char = self._next() or self._fail("the pattern ends inside an escape or a class")
+        if is_escaped and (match := self._consume_match(_CODE)):
+            return self._decode_character_escape(match)
+        if is_escaped and (match := self._consume_match(_PROPERTY)):
+            members = self._class_from_property(match[2] or match[3])
+            return members if match[1] == "p" else _negate_class(members)
+        char = self._peek() or self._fail("the pattern ends inside an escape or a class")
         self._at += 1
         if not is_escaped or not (char.isascii() and char.isalnum()):
             return char
         if char.lower() in _CLASSES:
-            return _CLASSES[char] if char.islower() else _opposite(_CLASSES[char.lower()])
+            return _CLASSES[char] if char.islower() else _negate_class(_CLASSES[char.lower()])
         return _CONTROLS.get(char) or self._fail(f"illegal escape sequence \\{char}")
 
-    def _character(self, found: re.Match[str]) -> str:
-        if found[5] is not None:
-            return chr(ord(found[5]) ^ 64)
-        code = int(found[4], 8) if found[4] else int(found[1] or found[2] or found[3], 16)
+    def _decode_character_escape(self, match: re.Match[str]) -> str:
+        if match[5] is not None:
+            return chr(ord(match[5]) ^ 64)
+        code = int(match[4], 8) if match[4] else int(match[1] or match[2] or match[3], 16)
         if code > 0x10FFFF:
             self._fail("the code of a character is too large")
-        low = _CODE.match(self._text, self._at + 1) if self._next() == "\\" else None
+        low = _CODE.match(self._text, self._at + 1) if self._peek() == "\\" else None
         if 0xD800 <= code < 0xDC00 and low and low[3] and 0xDC00 <= int(low[3], 16) < 0xE000:
             self._at = low.end()
             code = 0x10000 + ((code - 0xD800) << 10) + int(low[3], 16) - 0xDC00
         return chr(code)
 
-    def _property(self, name: str) -> _Class:
+    def _class_from_property(self, name: str) -> _Class:
         category = name.removeprefix("Is")
         if _CATEGORY.fullmatch(category):
             return lambda char: unicodedata.category(char).startswith(category)
         if name in _ASCII_NAMES.split():
-            return _among(POSIX[name.lower()])
+            return _class_from_mask(POSIX[name.lower()])
         if not (name.startswith(("Is", "In", "java")) or "=" in name or name in ("LC", "LD")):
             self._fail(f"unknown character property {name}")
         self._unsupported = f"the character property {name}"
         return lambda _: False
 
-    def _range(self, low: str, high: str) -> _Class:
+    def _class_from_range(self, low: str, high: str) -> _Class:
         if "i" not in self._flags:
             return lambda char: low <= char <= high
         return lambda char: (
             low <= char <= high or (char.isascii() and low <= char.swapcase() <= high)
         )
 
-    def _class(self, depth: int) -> _Class:
+    def _parse_class(self, depth: int) -> _Class:
         """Read a class after its opening bracket."""
         if depth > _NEST_MAX:
             self._fail(f"classes are nested more than {_NEST_MAX} levels deep")
@@ -314,26 +316,28 @@ class _Parser:
         begin = self._at
         unions: list[list[_Class]] = [[]]  # `&&` intersects them
         while self._at == begin or not self._skip("]"):
-            spend(5)
+            count_steps(5)
             if self._skip("&&"):
                 unions.append([])
             else:
-                unions[-1].append(self._member(depth))
+                unions[-1].append(self._parse_class_member(depth))
         size = sum(map(len, unions))
 
-        def members(char: str) -> bool:
-            spend(size // 4)
-            return negated != all(any(each(char) for each in one) for one in unions if one)
+        def is_member(char: str) -> bool:
+            count_steps(size // 4)
+            return negated != all(
+                any(member(char) for member in union) for union in unions if union
+            )
 
-        return members
+        return is_member
 
-    def _member(self, depth: int) -> _Class:
-        low = self._item(depth)
+    def _parse_class_member(self, depth: int) -> _Class:
+        low = self._parse_character_or_class(depth)
         if not isinstance(low, str):
             return low
         if self._text.startswith(("-]", "-["), self._at) or not self._skip("-"):
-            return self._range(low, low)
-        high = self._item(depth)
+            return self._class_from_range(low, low)
+        high = self._parse_character_or_class(depth)
         if not isinstance(high, str) or high < low:
             self._fail("illegal character range")
-        return self._range(low, high)
+        return self._class_from_range(low, high)

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from minikafka.schema_registry.java_regex import JavaPattern
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.schema_limits import count_steps
 
 MODERN = 2019
 """The drafts 2019-09 and 2020-12, which the registry reads in the same way."""
@@ -43,11 +43,11 @@ def _is_number(value: Any) -> bool:
     return type(value) in (int, float)
 
 
-def _list_of(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
+def _list_validator(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
     return lambda value: isinstance(value, list) and all(map(fits, value))
 
 
-def _object_of(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
+def _object_validator(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
     return lambda value: isinstance(value, dict) and all(map(fits, value.values()))
 
 
@@ -55,14 +55,14 @@ _TEXT = _Shape("a text", lambda value: isinstance(value, str))
 _BOOLEAN = _Shape("a boolean", lambda value: isinstance(value, bool))
 _NUMBER = _Shape("a number", _is_number)
 _INTEGER = _Shape("an integer of 32 bits", lambda v: type(v) is int and -(2**31) <= v < 2**31)
-_NAMES = _Shape("a list of texts", _list_of(_TEXT.fits))
+_NAMES = _Shape("a list of texts", _list_validator(_TEXT.fits))
 _SCHEMA = _Shape("a schema: an object or a boolean", _is_schema)
-_SCHEMAS = _Shape("a list of schemas", _list_of(_is_schema))
-_NAMED_SCHEMAS = _Shape("an object with schemas", _object_of(_is_schema))
+_SCHEMAS = _Shape("a list of schemas", _list_validator(_is_schema))
+_NAMED_SCHEMAS = _Shape("an object with schemas", _object_validator(_is_schema))
 _ITEMS = _Shape("a schema or a list of schemas", lambda v: _is_schema(v) or _SCHEMAS.fits(v))
 _DEPENDENCIES = _Shape(
     "an object with schemas or lists of texts",
-    _object_of(lambda value: _is_schema(value) or _NAMES.fits(value)),
+    _object_validator(lambda value: _is_schema(value) or _NAMES.fits(value)),
 )
 _COUNTS = ("maxLength", "minLength", "maxItems", "minItems", "maxProperties", "minProperties")
 
@@ -110,7 +110,9 @@ _KEYWORDS: Mapping[int, Mapping[str, _Shape]] = {
         **dict.fromkeys(("items", "unevaluatedItems", "unevaluatedProperties"), _SCHEMA),
         **dict.fromkeys(("$defs", "dependentSchemas"), _NAMED_SCHEMAS),
         "prefixItems": _SCHEMAS,
-        "dependentRequired": _Shape("an object with lists of texts", _object_of(_NAMES.fits)),
+        "dependentRequired": _Shape(
+            "an object with lists of texts", _object_validator(_NAMES.fits)
+        ),
         "deprecated": _BOOLEAN,
         **dict.fromkeys(("$schema", "$dynamicRef", "$dynamicAnchor"), _TEXT),
     },
@@ -136,23 +138,23 @@ def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapp
     if draft != MODERN and "$ref" in node:
         node = {"$ref": node["$ref"]}
     shapes = _KEYWORDS[draft]
-    found = {}
+    valid = {}
     for keyword, value in node.items():
-        spend(2)
+        count_steps(2)
         if keyword in shapes and (draft != MODERN or _NEEDS.get(keyword, keyword) in node):
             try:
-                _check(keyword, value, shapes[keyword])
+                _check_keyword_value(keyword, value, shapes[keyword])
             except InvalidSchema:
                 if strict:
                     raise
             else:
-                found[keyword] = value
+                valid[keyword] = value
     if strict:
-        _check_further(found, draft)
-    return node if len(found) == len(node) else found
+        _check_items_and_patterns(valid, draft)
+    return node if len(valid) == len(node) else valid
 
 
-def _check_further(keywords: Mapping[str, Any], draft: int) -> None:
+def _check_items_and_patterns(keywords: Mapping[str, Any], draft: int) -> None:
     """Check the rules that a comparison does not depend on."""
     if draft == 4 and isinstance(keywords.get("items"), bool):
         raise InvalidSchema("items must be an object or a list in draft 4, not a boolean")
@@ -161,7 +163,7 @@ def _check_further(keywords: Mapping[str, Any], draft: int) -> None:
             JavaPattern(pattern)
 
 
-def _check(keyword: str, value: Any, shape: _Shape) -> None:
+def _check_keyword_value(keyword: str, value: Any, shape: _Shape) -> None:
     if not shape.fits(value):
         raise InvalidSchema(f"{keyword} must be {shape.name}, not {value!r:.200}")
     if keyword == "type":

@@ -1,4 +1,4 @@
-"""JSON schemas in the registry, and the values that one permits and another one does not.
+"""JSON schemas in the registry, and their compatibility.
 
 The rules are those of Confluent Schema Registry, which are stricter than the values require. An
 open object, one that permits further properties, cannot get a new property, because older data may
@@ -25,7 +25,7 @@ from minikafka.schema_registry.schema_limits import (
     SchemaChange,
     TypePair,
     compare_deeply,
-    spend,
+    count_steps,
 )
 
 if TYPE_CHECKING:
@@ -58,11 +58,13 @@ class JsonSchema:
     whole_text = text
     comparable_text = text
 
-    def text_in(self, notation: str) -> str:
+    def text_in_format(self, notation: str) -> str:
         """Return the text; JSON schemas have one notation."""
         return self.text
 
-    def problems_with(self, written: ParsedSchema, names: tuple[str, str]) -> list[str]:
+    def find_read_incompatibilities(
+        self, written: ParsedSchema, names: tuple[str, str]
+    ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(written, JsonSchema)
         reader, writer = names
@@ -79,8 +81,8 @@ _sorted_json = msgspec.json.Encoder(order="sorted").encode
 def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     forward = _Comparison(old, new)
-    found = compare_deeply(_compare, forward.pair(old.root, new.root))
-    return [SchemaChange(kind, f"#{path or '/'}") for kind, path in found]
+    changes = compare_deeply(_compare, forward.type_pair(old.root, new.root))
+    return [SchemaChange(kind, f"#{path or '/'}") for kind, path in changes]
 
 
 def _compare(pair: TypePair) -> Comparing:
@@ -97,23 +99,23 @@ class _Comparison:
         self._patterns: dict[str, JavaPattern] = {}
         self._digests: dict[int, bytes] = {}
 
-    def pair(self, old: Any, new: Any) -> TypePair:
+    def type_pair(self, old: Any, new: Any) -> TypePair:
         """Return the request to compare two schemas."""
         return TypePair(self._old.type_of(old), self._new.type_of(new), self)
 
-    def _below(self, path: str, old: Any, new: Any) -> Generator[Any, Any, bool]:
+    def _compare_subschemas(self, path: str, old: Any, new: Any) -> Generator[Any, Any, bool]:
         """Yield the changes between two inner schemas, and return True if there are some."""
-        found = yield self.pair(old, new)
-        for kind, inner in found:
+        changes = yield self.type_pair(old, new)
+        for kind, inner in changes:
             yield SchemaChange(kind, f"/{path}{inner}"[:PATH_LENGTH_MAX])
-        return bool(found)
+        return bool(changes)
 
     def compare(self, old: JsonType, new: JsonType) -> Comparing:
         """Yield the forbidden changes between two types."""
         if old.kind == "never" or new.kind == "any":
             return
-        for one, other in _sufficient_parts(old, new):
-            if not (yield self.pair(one, other)):
+        for one, other in _alternative_subschema_pairs(old, new):
+            if not (yield self.type_pair(one, other)):
                 return
         yield from self._compare_kinds(old, new)
 
@@ -130,11 +132,11 @@ class _Comparison:
         elif old.kind == "array":
             yield from self._compare_arrays(old, new)
         elif old.kind == "not":
-            yield from self._compare_opposites(old, new)
+            yield from self._compare_not_schemas(old, new)
 
-    def _compare_opposites(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_not_schemas(self, old: JsonType, new: JsonType) -> Comparing:
         """Compare the schemas of two `not` keywords, in the opposite direction."""
-        if (yield _Comparison(self._new, self._old).pair(new.parts[0], old.parts[0])):
+        if (yield _Comparison(self._new, self._old).type_pair(new.parts[0], old.parts[0])):
             yield SchemaChange("NOT_TYPE_EXTENDED", "/not")
 
     # --- combinations ----------------------------------------------------------------------
@@ -150,30 +152,34 @@ class _Comparison:
         if old.kind != new.kind and not is_wider:
             yield SchemaChange("COMBINED_TYPE_CHANGED", "")
             return
-        before = self._distinct(old, self._old)
-        after = self._distinct(new, self._new)
+        before = self._distinct_subschemas(old, self._old)
+        after = self._distinct_subschemas(new, self._new)
         if len(before) < len(after) and new.kind == "allOf":
             yield SchemaChange("PRODUCT_TYPE_EXTENDED", "")
         if len(before) > len(after) and old.kind != "allOf":
             yield SchemaChange("SUM_TYPE_NARROWED", "")
         if len(before) <= len(after):
-            matching = _Matching(before, after, self.pair)
+            matching = _BipartiteMatching(before, after, self.type_pair)
         else:
-            matching = _Matching(after, before, lambda one, other: self.pair(other, one))
-        if not (yield from matching.is_complete()):
+            matching = _BipartiteMatching(
+                after, before, lambda one, other: self.type_pair(other, one)
+            )
+        if not (yield from matching.match_all_parts()):
             yield SchemaChange("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "")
 
-    def _distinct(self, combined: JsonType, documents: JsonDocuments) -> dict[object, Any]:
+    def _distinct_subschemas(
+        self, combined: JsonType, documents: JsonDocuments
+    ) -> dict[object, Any]:
         """Return the parts without repetitions, by their content."""
         kept: dict[object, Any] = {}
         for part in combined.parts:
-            spend(3)
+            count_steps(3)
             if isinstance(part, JsonType):  # it shares its object with the other parts
                 kept[part.kind, part.integer, (part.kind, False, False) in kept] = part
                 continue
             if id(part) not in self._digests:
                 content = _sorted_json(part)
-                spend(len(content) // 100)
+                count_steps(len(content) // 100)
                 self._digests[id(part)] = sha256(content).digest()
             kept.setdefault(self._digests[id(part)], documents.type_of(part))
         return kept
@@ -181,30 +187,40 @@ class _Comparison:
     # --- objects ---------------------------------------------------------------------------
 
     def _compare_objects(self, old: JsonType, new: JsonType) -> Comparing:
-        before, after = (each.keywords.get("properties", {}) for each in (old, new))
-        formerly, required = (set(each.keywords.get("required", ())) for each in (old, new))
-        spend(10 + (len(before) + len(after) + len(formerly) + len(required)) // 4)
+        before, after = (side.keywords.get("properties", {}) for side in (old, new))
+        formerly, required = (set(side.keywords.get("required", ())) for side in (old, new))
+        count_steps(10 + (len(before) + len(after) + len(formerly) + len(required)) // 4)
         for name, schema in after.items():
             is_new = name in before and name in required and name not in formerly
             if is_new and not _has_default(schema):
                 yield SchemaChange("REQUIRED_ATTRIBUTE_ADDED", f"/required/{name}")
         for name in {**before, **after}:
-            spend()
+            count_steps()
             if name in before and name in after:
-                yield from self._below(f"properties/{name}", before[name], after[name])
+                yield from self._compare_subschemas(
+                    f"properties/{name}", before[name], after[name]
+                )
             elif name in before:
-                rest = self._rest_of_object(new, name)
-                yield from self._removed("PROPERTY", f"properties/{name}", before[name], rest)
+                rest = self._schema_of_undeclared_property(new, name)
+                yield from self._compare_removed_member(
+                    "PROPERTY", f"properties/{name}", before[name], rest
+                )
             else:
-                yield from self._property_added(old, after[name], name, name in required)
+                yield from self._compare_added_property(
+                    old, after[name], name, name in required
+                )
         yield from self._compare_dependencies(old, new)
-        yield from self._compare_rest("additionalProperties", "ADDITIONAL_PROPERTIES", old, new)
-        yield from self._compare_rest(
+        yield from self._compare_additional_schemas(
+            "additionalProperties", "ADDITIONAL_PROPERTIES", old, new
+        )
+        yield from self._compare_additional_schemas(
             "unevaluatedProperties", "UNEVALUATED_PROPERTIES", old, new
         )
-        yield from _limits(old.keywords, new.keywords, "maxProperties", "minProperties")
+        yield from _find_tightened_limits(
+            old.keywords, new.keywords, "maxProperties", "minProperties"
+        )
 
-    def _rest_of_object(self, schema: JsonType, name: str) -> Any:
+    def _schema_of_undeclared_property(self, schema: JsonType, name: str) -> Any:
         """Return the schema of a property that `properties` lacks; None if it is forbidden."""
         patterns = schema.keywords.get("patternProperties", {})
         for pattern, node in patterns.items():
@@ -212,63 +228,69 @@ class _Comparison:
                 self._patterns[pattern] = JavaPattern(pattern)
             if self._patterns[pattern].is_found_in(name):
                 return node
-        rest = _rest(schema, "additionalProperties", "unevaluatedProperties")
+        rest = _schema_of_undeclared_members(
+            schema, "additionalProperties", "unevaluatedProperties"
+        )
         # The registry does not count a schema with patterns as open.
         return None if patterns and rest is ANYTHING else rest
 
-    def _removed(self, part: str, path: str, before: Any, rest: Any) -> Comparing:
+    def _compare_removed_member(
+        self, part: str, path: str, before: Any, rest: Any
+    ) -> Comparing:
         """Compare a removed PROPERTY or ITEM with `rest`, the schema that now applies to it."""
         if rest is None:
             if before is not False:
                 yield SchemaChange(f"{part}_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
-        elif (yield from self._below(path, before, rest)):
+        elif (yield from self._compare_subschemas(path, before, rest)):
             kind = f"{part}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL"
             yield SchemaChange(kind, f"/{path}")
 
-    def _property_added(
+    def _compare_added_property(
         self, old: JsonType, after: Any, name: str, is_required: bool
     ) -> Comparing:
         path = f"/properties/{name}"
-        rest = self._rest_of_object(old, name)
+        rest = self._schema_of_undeclared_property(old, name)
         has_default = _has_default(after)
         if rest is ANYTHING:
-            if not self._is_empty(after):
+            if not self._is_empty_schema(after):
                 part = "OPTIONAL" if not is_required else "REQUIRED"
                 part += "_PROPERTY_WITH_DEFAULT" if is_required and has_default else "_PROPERTY"
                 yield SchemaChange(f"{part}_ADDED_TO_OPEN_CONTENT_MODEL", path)
             return
-        if rest is not None and (yield from self._below(path[1:], rest, after)):
+        if rest is not None and (yield from self._compare_subschemas(path[1:], rest, after)):
             yield SchemaChange(
                 "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path
             )
         if is_required and not has_default:
             yield SchemaChange("REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL", path)
 
-    def _is_empty(self, schema: Any) -> bool:
+    def _is_empty_schema(self, schema: Any) -> bool:
         """Return True if a new schema permits all values, without a reference."""
-        found = self._new.type_of(schema)
-        return found.kind == "any" and found.node is schema
+        json_type = self._new.type_of(schema)
+        return json_type.kind == "any" and json_type.node is schema
 
     def _compare_dependencies(self, old: JsonType, new: JsonType) -> Comparing:
         for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
             for name, needs in new.keywords.get(keyword, {}).items():
-                spend(3)
+                count_steps(3)
                 path = f"dependencies/{name}"
-                former = _dependency(old, name, needs)
+                former = _find_property_dependency(old, name, needs)
                 if not isinstance(needs, list):
                     if former is None:
                         yield SchemaChange("DEPENDENCY_SCHEMA_ADDED", f"/{path}")
                     else:
-                        yield from self._below(path, former, needs)
+                        yield from self._compare_subschemas(path, former, needs)
                 elif needs and not former:
                     yield SchemaChange("DEPENDENCY_ARRAY_ADDED", f"/{path}")
                 elif needs and not set(needs) <= set(former):
                     part = "EXTENDED" if set(former) <= set(needs) else "CHANGED"
                     yield SchemaChange(f"DEPENDENCY_ARRAY_{part}", f"/{path}")
 
-    def _compare_rest(self, keyword: str, kind: str, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_additional_schemas(
+        self, keyword: str, kind: str, old: JsonType, new: JsonType
+    ) -> Comparing:
         """Compare the schemas for properties or items that have no schema of their own."""
-        before, after = (_further(each, keyword) for each in (old, new))
+        before, after = (_additional_keyword_value(side, keyword) for side in (old, new))
         if after is True or before is False:
             return
         if after is False:
@@ -276,45 +298,55 @@ class _Comparison:
         elif before is True:
             yield SchemaChange(f"{kind}_NARROWED", f"/{keyword}")
         else:
-            yield from self._below(keyword, before, after)
+            yield from self._compare_subschemas(keyword, before, after)
 
     # --- arrays ----------------------------------------------------------------------------
 
     def _compare_arrays(self, old: JsonType, new: JsonType) -> Comparing:
-        (each_old, before), (each_new, after) = _items(old), _items(new)
-        if each_new is not None and each_old is None:
+        old_items, before = _item_schemas(old)
+        new_items, after = _item_schemas(new)
+        if new_items is not None and old_items is None:
             yield SchemaChange("SCHEMA_ADDED", "/items")
-        elif each_new is not None:
-            yield from self._below("items", each_old, each_new)
+        elif new_items is not None:
+            yield from self._compare_subschemas("items", old_items, new_items)
         for number in range(max(len(before), len(after))):
-            spend()
+            count_steps()
             path = f"items/{number}"
             if number < len(before) and number < len(after):
-                yield from self._below(path, before[number], after[number])
+                yield from self._compare_subschemas(path, before[number], after[number])
             elif number < len(before):
-                rest = _rest(new, "additionalItems", "unevaluatedItems")
-                yield from self._removed("ITEM", path, before[number], rest)
+                rest = _schema_of_undeclared_members(new, "additionalItems", "unevaluatedItems")
+                yield from self._compare_removed_member("ITEM", path, before[number], rest)
             else:
-                yield from self._item_added(path, old, after[number])
-        yield from self._compare_rest("additionalItems", "ADDITIONAL_ITEMS", old, new)
-        yield from self._compare_rest("unevaluatedItems", "UNEVALUATED_ITEMS", old, new)
-        yield from _limits(old.keywords, new.keywords, "maxItems", "minItems")
-        yield from _limits(_contains(old), _contains(new), "maxContains", "minContains")
+                yield from self._compare_added_item(path, old, after[number])
+        yield from self._compare_additional_schemas(
+            "additionalItems", "ADDITIONAL_ITEMS", old, new
+        )
+        yield from self._compare_additional_schemas(
+            "unevaluatedItems", "UNEVALUATED_ITEMS", old, new
+        )
+        yield from _find_tightened_limits(old.keywords, new.keywords, "maxItems", "minItems")
+        yield from _find_tightened_limits(
+            _keywords_with_min_contains(old),
+            _keywords_with_min_contains(new),
+            "maxContains",
+            "minContains",
+        )
         if new.keywords.get("uniqueItems") and not old.keywords.get("uniqueItems"):
             yield SchemaChange("UNIQUE_ITEMS_ADDED", "/uniqueItems")
 
-    def _item_added(self, path: str, old: JsonType, after: Any) -> Comparing:
-        rest = _rest(old, "additionalItems", "unevaluatedItems")
+    def _compare_added_item(self, path: str, old: JsonType, after: Any) -> Comparing:
+        rest = _schema_of_undeclared_members(old, "additionalItems", "unevaluatedItems")
         if rest is ANYTHING:
-            if not self._is_empty(after):
+            if not self._is_empty_schema(after):
                 yield SchemaChange("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", f"/{path}")
-        elif rest is not None and (yield from self._below(path, rest, after)):
+        elif rest is not None and (yield from self._compare_subschemas(path, rest, after)):
             yield SchemaChange(
                 "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
             )
 
 
-class _Matching:
+class _BipartiteMatching:
     """Gives each part of one combination a compatible part of its own in another one.
 
     It tries the equal part first, then the free parts in their order. So the usual changes need
@@ -339,36 +371,38 @@ class _Matching:
         self._partners: dict[object, object] = {}
         self._free: deque[object] = deque()
 
-    def is_complete(self) -> Generator[Any, Any, bool]:
+    def match_all_parts(self) -> Generator[Any, Any, bool]:
         """Return True if each part gets a partner."""
         for key, part in self._fewer.items():
             if key in self._more and not (yield self._pair(part, self._more[key])):
                 self._owners[key] = self._partners[key] = key
         self._free.extend(key for key in self._more if key not in self._owners)
         for key in self._fewer:
-            if key not in self._partners and not (yield from self._place(key)):
+            if key not in self._partners and not (yield from self._find_augmenting_path(key)):
                 return False
         return True
 
-    def _place(self, first: object) -> Generator[Any, Any, bool]:
+    def _find_augmenting_path(self, first: object) -> Generator[Any, Any, bool]:
         """Find a partner for a part; other parts may have to take other partners for that."""
         wanted_by: dict[object, object] = {}
         waiting = [first]
         for key in waiting:
             for partner in chain(self._free, self._owners):
-                spend()
+                count_steps()
                 if partner in wanted_by:
                     continue
                 if (yield self._pair(self._fewer[key], self._more[partner])):
                     continue
                 wanted_by[partner] = key
                 if partner not in self._owners:
-                    self._shift(partner, wanted_by)
+                    self._apply_augmenting_path(partner, wanted_by)
                     return True
                 waiting.append(self._owners[partner])
         return False
 
-    def _shift(self, partner: object, wanted_by: Mapping[object, object]) -> None:
+    def _apply_augmenting_path(
+        self, partner: object, wanted_by: Mapping[object, object]
+    ) -> None:
         # The next search begins after this partner, and tries the skipped ones last.
         self._free.rotate(-self._free.index(partner))
         self._free.popleft()
@@ -380,8 +414,8 @@ class _Matching:
 # --- the parts of a schema -----------------------------------------------------------------
 
 
-def _sufficient_parts(old: JsonType, new: JsonType) -> Iterator[tuple[Any, Any]]:
-    """Yield the pairs of which one suffices, if only one side is a combination."""
+def _alternative_subschema_pairs(old: JsonType, new: JsonType) -> Iterator[tuple[Any, Any]]:
+    """Yield pairs to try if only one side is a combination. One compatible pair suffices."""
     combined_old = old.kind in COMBINATIONS
     combined_new = new.kind in COMBINATIONS
     if combined_new and not combined_old and (new.kind != "allOf" or len(new.parts) == 1):
@@ -394,7 +428,7 @@ def _has_default(schema: Any) -> bool:
     return isinstance(schema, dict) and "default" in schema
 
 
-def _further(schema: JsonType, keyword: str) -> Any:
+def _additional_keyword_value(schema: JsonType, keyword: str) -> Any:
     """Return the schema that a keyword has for further properties or items; True without one."""
     if keyword == "additionalItems" and schema.is_modern:
         items = schema.keywords.get("items", True)
@@ -402,15 +436,15 @@ def _further(schema: JsonType, keyword: str) -> Any:
     return schema.keywords.get(keyword, True)
 
 
-def _rest(schema: JsonType, additional: str, unevaluated: str) -> Any:
+def _schema_of_undeclared_members(schema: JsonType, additional: str, unevaluated: str) -> Any:
     """Return the schema of further properties or items; None if they are forbidden."""
-    stated = _further(schema, additional)
+    stated = _additional_keyword_value(schema, additional)
     if stated is True:
-        stated = _further(schema, unevaluated)
+        stated = _additional_keyword_value(schema, unevaluated)
     return None if stated is False else ANYTHING if stated is True else stated
 
 
-def _items(schema: JsonType) -> tuple[Any, Sequence[Any]]:
+def _item_schemas(schema: JsonType) -> tuple[Any, Sequence[Any]]:
     """Return the schema of all items or None, and the schemas of single positions."""
     items = schema.keywords.get("items")
     if positions := schema.keywords.get("prefixItems"):
@@ -420,19 +454,19 @@ def _items(schema: JsonType) -> tuple[Any, Sequence[Any]]:
     return None if schema.is_modern and isinstance(items, bool) else items, ()
 
 
-def _contains(schema: JsonType) -> Mapping[str, Any]:
+def _keywords_with_min_contains(schema: JsonType) -> Mapping[str, Any]:
     """Return the keywords with the default of `minContains`."""
     counts = schema.is_modern and "contains" in schema.keywords
     return {"minContains": 1, **schema.keywords} if counts else {}
 
 
-def _dependency(schema: JsonType, name: str, like: Any) -> Any:
+def _find_property_dependency(schema: JsonType, name: str, like: Any) -> Any:
     """Return the names that a property needs if `like` is a list, else its schema; or None."""
     for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
-        found = schema.keywords.get(keyword, {}).get(name)
-        if found is not None and isinstance(found, list) == isinstance(like, list):
-            spend(len(found) + len(like) if isinstance(found, list) else 0)
-            return found
+        dependency = schema.keywords.get(keyword, {}).get(name)
+        if dependency is not None and isinstance(dependency, list) == isinstance(like, list):
+            count_steps(len(dependency) + len(like) if isinstance(dependency, list) else 0)
+            return dependency
     return None
 
 
@@ -444,30 +478,30 @@ def _is_connect_bytes(schema: JsonType) -> bool:
 
 
 def _compare_constants(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    if _values([old.keywords["const"]]) != _values([new.keywords["const"]]):
+    if _encode_values([old.keywords["const"]]) != _encode_values([new.keywords["const"]]):
         yield SchemaChange("ENUM_ARRAY_CHANGED", "/const")
 
 
 def _compare_enums(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    before = _values(old.keywords["enum"])
-    after = _values(new.keywords["enum"])
+    before = _encode_values(old.keywords["enum"])
+    after = _encode_values(new.keywords["enum"])
     if not before <= after:
         yield SchemaChange(
             f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum"
         )
 
 
-def _values(values: list[Any]) -> set[bytes]:
+def _encode_values(values: list[Any]) -> set[bytes]:
     """Return JSON values in a form in which true is not 1."""
-    found = set()
+    encoded = set()
     for value in values:
-        found.add(text := _sorted_json(value))
-        spend(1 + len(text) // 100)
-    return found
+        encoded.add(text := _sorted_json(value))
+        count_steps(1 + len(text) // 100)
+    return encoded
 
 
 def _compare_strings(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    yield from _limits(old.keywords, new.keywords, "maxLength", "minLength")
+    yield from _find_tightened_limits(old.keywords, new.keywords, "maxLength", "minLength")
     before = old.keywords.get("pattern")
     after = new.keywords.get("pattern")
     if after is not None and before != after:
@@ -476,8 +510,10 @@ def _compare_strings(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
 
 
 def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    yield from _limits(old.keywords, new.keywords, "maximum", "minimum")
-    yield from _limits(old.keywords, new.keywords, "exclusiveMaximum", "exclusiveMinimum")
+    yield from _find_tightened_limits(old.keywords, new.keywords, "maximum", "minimum")
+    yield from _find_tightened_limits(
+        old.keywords, new.keywords, "exclusiveMaximum", "exclusiveMinimum"
+    )
     before = old.keywords.get("multipleOf")
     after = new.keywords.get("multipleOf")
     if after is not None:
@@ -490,7 +526,7 @@ def _compare_numbers(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
         yield SchemaChange("TYPE_NARROWED", "")
 
 
-def _limits(
+def _find_tightened_limits(
     old: Mapping[str, Any], new: Mapping[str, Any], highest: str, lowest: str
 ) -> Iterator[SchemaChange]:
     """Yield limits that are new or tighter."""
@@ -499,13 +535,13 @@ def _limits(
         (lowest, "INCREASED", lambda before, after: after > before),
     )
     for keyword, change, is_tighter in tighter:
-        before, after = (_number(keywords.get(keyword)) for keywords in (old, new))
+        before, after = (_as_number(keywords.get(keyword)) for keywords in (old, new))
         if after is not None and (before is None or is_tighter(before, after)):
             kind = re.sub("([A-Z])", r"_\1", keyword).upper()
             yield SchemaChange(f"{kind}_{'ADDED' if before is None else change}", f"/{keyword}")
 
 
-def _number(value: Any) -> int | float | None:
+def _as_number(value: Any) -> int | float | None:
     """Return a limit; the exclusive limits of draft 4 are booleans, which do not count."""
     return value if isinstance(value, int | float) and not isinstance(value, bool) else None
 

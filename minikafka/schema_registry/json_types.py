@@ -19,7 +19,7 @@ from minikafka.schema_registry.json_keywords import (
     valid_keywords,
 )
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import parse_json, spend
+from minikafka.schema_registry.schema_limits import count_steps, parse_json
 
 COMBINATIONS = ("allOf", "anyOf", "oneOf")
 
@@ -80,7 +80,7 @@ ANYTHING = JsonType("any", {}, True)
 _NOTHING = JsonType("never", {}, False)
 
 
-class _Place(NamedTuple):
+class _Scope(NamedTuple):
     """The surroundings of a schema: the URI that its `$ref` is relative to, and the draft."""
 
     base: str
@@ -91,94 +91,94 @@ class JsonDocuments:
     """A schema with the schemas that it refers to.
 
     Args:
-        text: of the schema.
+        text: the schema's text.
         references: the texts of others, by the names that `$ref` has.
         strict: refuse invalid keywords. Otherwise they have no effect.
 
     Raises:
-        InvalidSchema: a text is no JSON schema, or a `$ref` leads nowhere.
+        InvalidSchema: a text is not a JSON schema, or a `$ref` cannot be resolved.
     """
 
     def __init__(
         self, text: str, references: Mapping[str, str], *, strict: bool = True
     ) -> None:
-        self.root = _parsed(text)
+        self.root = _parse_document(text)
         self._strict = strict
-        self._places: dict[int, _Place] = {}
+        self._scopes: dict[int, _Scope] = {}
         self._by_uri: dict[str, Any] = {}
-        self._by_name = {name: _parsed(each) for name, each in references.items()}
+        self._by_name = {name: _parse_document(source) for name, source in references.items()}
         draft = draft_of(self.root)
-        base = self._index(self.root, _Place(_NO_BASE, draft))
+        base = self._index_document(self.root, _Scope(_NO_BASE, draft))
         for name, node in self._by_name.items():
             own = draft_of(node) if isinstance(node, dict) and "$schema" in node else draft
-            self._index(node, _Place(_joined(base, name), own))
+            self._index_document(node, _Scope(_join_uri(base, name), own))
         self._types: dict[int, JsonType] = {id(True): ANYTHING, id(False): _NOTHING}
         self._targets: dict[int, Any] = {}
-        self._read_all()
+        self._parse_reachable_schemas()
 
     def type_of(self, schema: Any) -> JsonType:
         """Return the type of an object or a boolean in the documents; a type is its own type."""
         if isinstance(schema, JsonType):
             return schema
         passed: dict[int, None] = {}
-        while (found := self._types.get(id(schema))) is None and id(schema) not in passed:
-            spend()
+        while (json_type := self._types.get(id(schema))) is None and id(schema) not in passed:
+            count_steps()
             passed[id(schema)] = None
             schema = self._targets[id(schema)]
         # References that only lead to each other restrict nothing.
-        self._types |= dict.fromkeys(passed, found or ANYTHING)
-        return found or ANYTHING
+        self._types |= dict.fromkeys(passed, json_type or ANYTHING)
+        return json_type or ANYTHING
 
-    def _index(self, root: Any, place: _Place) -> str:
-        """Record the place and the URIs of each object in a document; return its base URI."""
-        self._by_uri.setdefault(place.base, root)
-        waiting = [(root, place, False)]
+    def _index_document(self, root: Any, scope: _Scope) -> str:
+        """Record the scope and the URIs of each object in a document; return its base URI."""
+        self._by_uri.setdefault(scope.base, root)
+        waiting = [(root, scope, False)]
         while waiting:
-            spend(3)
-            node, place, has_names = waiting.pop()
+            count_steps(3)
+            node, scope, has_names = waiting.pop()
             if isinstance(node, list):
                 waiting += [
-                    (each, place, False) for each in node if isinstance(each, dict | list)
+                    (child, scope, False) for child in node if isinstance(child, dict | list)
                 ]
             elif isinstance(node, dict):
-                place = self._places[id(node)] = self._identified(node, place)
+                scope = self._scopes[id(node)] = self._register_ids_and_anchors(node, scope)
                 waiting += [
-                    (each, place, not has_names and name in _BY_NAME)
-                    for name, each in reversed(node.items())
-                    if isinstance(each, dict | list) and (has_names or name not in _DATA)
+                    (child, scope, not has_names and name in _BY_NAME)
+                    for name, child in reversed(node.items())
+                    if isinstance(child, dict | list) and (has_names or name not in _DATA)
                 ]
-        return self._places.get(id(root), place).base
+        return self._scopes.get(id(root), scope).base
 
-    def _identified(self, node: dict[str, Any], place: _Place) -> _Place:
-        """Record the URIs that a schema gives itself, and return the place inside it."""
+    def _register_ids_and_anchors(self, node: dict[str, Any], scope: _Scope) -> _Scope:
+        """Record the URIs that a schema gives itself, and return the scope inside it."""
         stated = node.get("$id", node.get("id"))
         if isinstance(stated, str):
             name, _, anchor = stated.partition("#")
-            uri = _joined(place.base, name)
+            uri = _join_uri(scope.base, name)
             self._by_uri.setdefault(f"{uri}#{anchor}" if anchor else uri, node)
-            if ("id" if place.draft == 4 else "$id") in node and not anchor.startswith("/"):
-                place = _Place(uri, place.draft)
+            if ("id" if scope.draft == 4 else "$id") in node and not anchor.startswith("/"):
+                scope = _Scope(uri, scope.draft)
         for keyword in ("$anchor", "$dynamicAnchor"):
             if isinstance(node.get(keyword), str):
-                self._by_uri.setdefault(f"{place.base}#{node[keyword]}", node)
-        return place
+                self._by_uri.setdefault(f"{scope.base}#{node[keyword]}", node)
+        return scope
 
-    def _read_all(self) -> None:
+    def _parse_reachable_schemas(self) -> None:
         """Read each schema that the root leads to, so that an invalid one is reported now."""
         waiting = [self.root]
         while waiting:
-            spend(8)
+            count_steps(8)
             node = waiting.pop()
             if id(node) in self._types or id(node) in self._targets:
                 continue
-            if id(node) not in self._places:  # a reference into an example or a default
-                self._index(node, self._places[id(self.root)])
-            place = self._places[id(node)]
-            keywords = valid_keywords(node, place.draft, strict=self._strict)
-            waiting += inner_schemas(keywords, place.draft)
-            parts: list[Any] = list(_parts(node, keywords, place.draft))
+            if id(node) not in self._scopes:  # a reference into an example or a default
+                self._index_document(node, self._scopes[id(self.root)])
+            scope = self._scopes[id(node)]
+            keywords = valid_keywords(node, scope.draft, strict=self._strict)
+            waiting += inner_schemas(keywords, scope.draft)
+            parts: list[Any] = list(_split_into_types(node, keywords, scope.draft))
             if "$ref" in keywords:
-                target = self._referred(keywords["$ref"], place)
+                target = self._resolve_reference(keywords["$ref"], scope)
                 waiting.append(target)
                 if not parts:
                     self._targets[id(node)] = target
@@ -187,19 +187,19 @@ class JsonDocuments:
             whole = JsonType("allOf" if parts else "any", keywords, node, tuple(parts))
             self._types[id(node)] = parts[0] if len(parts) == 1 else whole
 
-    def _referred(self, reference: str, place: _Place) -> Any:
+    def _resolve_reference(self, reference: str, scope: _Scope) -> Any:
         """Return the schema that `$ref` names."""
         name, _, fragment = reference.partition("#")
-        uri = _joined(place.base, name)
+        uri = _join_uri(scope.base, name)
         node = self._by_uri.get(uri, self._by_name.get(name))
         if node is None:
             problem = f"has no schema: add it to the references, with the name {name!r:.200}"
         elif fragment and not fragment.startswith("/"):
-            base = self._places.get(id(node), place).base
+            base = self._scopes.get(id(node), scope).base
             node = self._by_uri.get(f"{base}#{fragment}")
             problem = "names an anchor that does not exist"
         else:
-            node = _pointed_at(node, fragment)
+            node = _resolve_json_pointer(node, fragment)
             problem = "leads nowhere"
         if isinstance(node, dict | bool):
             return node
@@ -208,21 +208,21 @@ class JsonDocuments:
         return True
 
 
-def _joined(base: str, name: str) -> str:
+def _join_uri(base: str, name: str) -> str:
     """Return the URI that a name without a fragment means."""
     if not name:
         return base
-    spend(20 + (len(base) + len(name)) // 10)
+    count_steps(20 + (len(base) + len(name)) // 10)
     try:
         return urljoin(base, name).removesuffix("#")
     except ValueError as error:
         raise InvalidSchema(f"{name!r:.200} is not a URI: {error}") from None
 
 
-def _pointed_at(node: Any, pointer: str) -> Any:
+def _resolve_json_pointer(node: Any, pointer: str) -> Any:
     """Return the value at a JSON pointer, or None."""
     for part in pointer.split("/")[1:]:
-        spend()
+        count_steps()
         step = unquote(part).replace("~1", "/").replace("~0", "~")
         try:
             node = node[int(step)] if isinstance(node, list) else node[step]
@@ -231,7 +231,7 @@ def _pointed_at(node: Any, pointer: str) -> Any:
     return node
 
 
-def _parts(node: Any, keywords: Mapping[str, Any], draft: int) -> Iterator[JsonType]:
+def _split_into_types(node: Any, keywords: Mapping[str, Any], draft: int) -> Iterator[JsonType]:
     """Yield the types that a value of a schema must all have."""
     for kind in ("enum", "const"):
         if kind in keywords:
@@ -243,30 +243,40 @@ def _parts(node: Any, keywords: Mapping[str, Any], draft: int) -> Iterator[JsonT
     for kind in COMBINATIONS:
         if kind in keywords:
             yield JsonType(kind, keywords, node, tuple(keywords[kind]))
-    yield from _typed(node, keywords, modern=draft == MODERN)
+    yield from _declared_or_implied_types(node, keywords, modern=draft == MODERN)
 
 
-def _typed(node: Any, keywords: Mapping[str, Any], *, modern: bool) -> Iterator[JsonType]:
+def _declared_or_implied_types(
+    node: Any, keywords: Mapping[str, Any], *, modern: bool
+) -> Iterator[JsonType]:
     """Yield the part that `type` describes, or without it the kinds that keywords restrict."""
     stated = keywords.get("type")
     if stated is None:
         names = set(keywords)
         if modern:  # json-sKema drops these keywords
-            names -= {"format", *(each for each in _BY_NAME if keywords.get(each) == {})}
+            names -= {
+                "format",
+                *(keyword for keyword in _BY_NAME if keywords.get(keyword) == {}),
+            }
         for kind, restricting in _KEYWORDS.items():
             if not names.isdisjoint(restricting):
                 yield JsonType(kind, keywords, node, is_modern=modern)
         return
     kinds = tuple(
         JsonType(
-            each.replace("integer", "number"), keywords, node, (), each == "integer", modern
+            type_name.replace("integer", "number"),
+            keywords,
+            node,
+            (),
+            type_name == "integer",
+            modern,
         )
-        for each in dict.fromkeys([stated] if isinstance(stated, str) else stated)
+        for type_name in dict.fromkeys([stated] if isinstance(stated, str) else stated)
     )
     yield kinds[0] if len(kinds) == 1 else JsonType("anyOf", keywords, node, kinds)
 
 
-def _parsed(text: str) -> Any:
+def _parse_document(text: str) -> Any:
     node = parse_json(text)
     if not isinstance(node, dict | bool):
         raise InvalidSchema("a JSON schema is an object or a boolean")

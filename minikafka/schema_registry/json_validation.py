@@ -16,8 +16,8 @@ from typing import Any
 
 from minikafka.schema_registry.java_regex import JavaPattern, UnsupportedPattern
 from minikafka.schema_registry.json_keywords import MODERN, draft_of
-from minikafka.schema_registry.schema_limits import spend
-from minikafka.schema_registry.whole_schema import WholeSchema, library
+from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.whole_schema import WholeSchema, import_optional
 
 _Keyword = Callable[[Any, Any, Any, Any], Iterable[Any] | None]
 """Gets the validator, the keyword's value, the instance and the schema; returns the errors."""
@@ -38,19 +38,20 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
     name = "201909" if draft == MODERN and "2019" in root.get("$schema", "") else name
     seen: set[str] = set()
 
-    def without_draft(node: dict[str, Any]) -> dict[str, Any]:
+    def strip_schema_keyword(node: dict[str, Any]) -> dict[str, Any]:
         # At a `$schema`, the library would change to a validator without the keywords below.
         if isinstance(node.get("$schema"), str) and draft_of(node) == draft:
             del node["$schema"]
         seen.update(key for key in node if key != "$schema" or isinstance(node[key], str))
         return node
 
-    referencing = library("referencing")
-    drafts = library("referencing.jsonschema")
-    found = [
-        (uri, json.loads(text, object_hook=without_draft)) for uri, text in schema.references
+    referencing = import_optional("referencing")
+    drafts = import_optional("referencing.jsonschema")
+    resources = [
+        (uri, json.loads(text, object_hook=strip_schema_keyword))
+        for uri, text in schema.references
     ]
-    root = json.loads(schema.text, object_hook=without_draft)
+    root = json.loads(schema.text, object_hook=strip_schema_keyword)
     if is_bounded and (
         "$schema" in seen or {"patternProperties", "unevaluatedProperties"} <= seen
     ):
@@ -61,15 +62,15 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
     # With a registry of its own, the validator downloads no reference.
     registry = referencing.Registry().with_resources(
         (uri, referencing.Resource.from_contents(node, getattr(drafts, f"DRAFT{name}")))
-        for uri, node in found
+        for uri, node in resources
     )
-    validators = library("jsonschema.validators")
+    validators = import_optional("jsonschema.validators")
     base = getattr(validators, f"Draft{name}Validator")
     keywords = {
         **base.VALIDATORS,
         **_OwnKeywords(base.VALIDATORS, is_bounded=is_bounded).by_name,
     }
-    counted = {keyword: _counted(each) for keyword, each in keywords.items()}
+    counted = {keyword: _with_step_counting(validate) for keyword, validate in keywords.items()}
     return validators.extend(base, counted)(root, registry=registry)
 
 
@@ -80,11 +81,11 @@ def _implies_modern_draft(text: str) -> bool:
     """
     nodes: list[dict[str, Any]] = []
 
-    def collect(node: dict[str, Any]) -> dict[str, Any]:
+    def collect_object(node: dict[str, Any]) -> dict[str, Any]:
         nodes.append(node)
         return node
 
-    root = json.loads(text, object_hook=collect)
+    root = json.loads(text, object_hook=collect_object)
     return (
         any(
             isinstance(node.get("prefixItems"), list) or node.get("minContains") == 0
@@ -95,12 +96,14 @@ def _implies_modern_draft(text: str) -> bool:
     )
 
 
-def _counted(keyword: _Keyword) -> _Keyword:
-    def counted(validator: Any, wanted: Any, value: Any, schema: Any) -> Iterable[Any] | None:
-        spend(10)
+def _with_step_counting(keyword: _Keyword) -> _Keyword:
+    def count_and_validate(
+        validator: Any, wanted: Any, value: Any, schema: Any
+    ) -> Iterable[Any] | None:
+        count_steps(10)
         return keyword(validator, wanted, value, schema)
 
-    return counted
+    return count_and_validate
 
 
 class _OwnKeywords:
@@ -109,17 +112,17 @@ class _OwnKeywords:
     def __init__(self, usual: dict[str, _Keyword], *, is_bounded: bool) -> None:
         self._usual = usual
         self._is_bounded = is_bounded
-        self._error = library("jsonschema").ValidationError
+        self._error = import_optional("jsonschema").ValidationError
         self._parsed = cache(JavaPattern)
         self.by_name: dict[str, _Keyword] = {
-            "pattern": self._pattern,
-            "patternProperties": self._pattern_properties,
-            "additionalProperties": self._additional_properties,
-            "multipleOf": self._multiple_of,
-            "uniqueItems": self._unique_items,
+            "pattern": self._validate_pattern,
+            "patternProperties": self._validate_pattern_properties,
+            "additionalProperties": self._validate_additional_properties,
+            "multipleOf": self._validate_multiple_of,
+            "uniqueItems": self._validate_unique_items,
         }
 
-    def _is_found(self, pattern: str, text: str) -> bool:
+    def _matches_pattern(self, pattern: str, text: str) -> bool:
         try:
             return self._parsed(pattern).is_found_in(text)
         except UnsupportedPattern as problem:
@@ -127,31 +130,37 @@ class _OwnKeywords:
                 raise ValueError(f"{problem}; use minikafka produce --schema") from None
             return re.search(pattern, text) is not None
 
-    def _pattern(self, _: Any, wanted: str, value: Any, __: Any) -> Iterator[Any]:
-        if isinstance(value, str) and not self._is_found(wanted, value):
+    def _validate_pattern(self, _: Any, wanted: str, value: Any, __: Any) -> Iterator[Any]:
+        if isinstance(value, str) and not self._matches_pattern(wanted, value):
             yield self._error(f"{value!r:.100} does not match {wanted!r}")
 
-    def _pattern_properties(self, validator: Any, wanted: Any, value: Any, _: Any) -> Any:
+    def _validate_pattern_properties(
+        self, validator: Any, wanted: Any, value: Any, _: Any
+    ) -> Any:
         for name, pattern in product(value if isinstance(value, dict) else (), wanted):
-            if self._is_found(pattern, name):
+            if self._matches_pattern(pattern, name):
                 yield from validator.descend(value[name], wanted[pattern], path=name)
 
-    def _additional_properties(
+    def _validate_additional_properties(
         self, validator: Any, wanted: Any, value: Any, schema: Any
     ) -> Any:
         pairs = product(
             value if isinstance(value, dict) else (), schema.get("patternProperties", ())
         )
-        matched = (name for name, pattern in pairs if self._is_found(pattern, name))
+        matched = (name for name, pattern in pairs if self._matches_pattern(pattern, name))
         known = {"properties": {*schema.get("properties", ()), *matched}}
         return self._usual["additionalProperties"](validator, wanted, value, known)
 
-    def _multiple_of(self, _: Any, wanted: float, value: Any, __: Any) -> Iterator[Any]:
+    def _validate_multiple_of(
+        self, _: Any, wanted: float, value: Any, __: Any
+    ) -> Iterator[Any]:
         if type(value) in (int, float) and Fraction(repr(value)) % Fraction(repr(wanted)):
             yield self._error(f"{value!r} is not a multiple of {wanted}")
 
-    def _unique_items(self, validator: Any, wanted: bool, value: Any, schema: Any) -> Any:
+    def _validate_unique_items(
+        self, validator: Any, wanted: bool, value: Any, schema: Any
+    ) -> Any:
         # The library compares each item with each other one, unless it can sort them.
         if wanted and isinstance(value, list) and {*map(type, value)} not in ({str}, {int}):
-            spend(len(value) ** 2 // 2)
+            count_steps(len(value) ** 2 // 2)
         return self._usual["uniqueItems"](validator, wanted, value, schema)

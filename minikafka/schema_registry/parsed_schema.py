@@ -7,7 +7,7 @@ from typing import Protocol
 
 
 class InvalidSchema(ValueError):
-    """The text is no valid schema; the message names the reason."""
+    """The text is not a valid schema. The message gives the reason."""
 
 
 class ParsedSchema(Protocol):
@@ -30,14 +30,16 @@ class ParsedSchema(Protocol):
 
     @property
     def comparable_text(self) -> str:
-        """A text that is equal if a look-up without normalization finds one schema by the other."""
+        """The text by which a lookup without normalization compares schemas."""
         ...
 
-    def text_in(self, notation: str) -> str:
+    def text_in_format(self, notation: str) -> str:
         """Return the text in a notation that clients can ask for; an unknown one has no effect."""
         ...
 
-    def problems_with(self, written: ParsedSchema, names: tuple[str, str]) -> list[str]:
+    def find_read_incompatibilities(
+        self, written: ParsedSchema, names: tuple[str, str]
+    ) -> list[str]:
         """Return why this schema cannot read all data of another one; empty if it can.
 
         Args:
@@ -56,7 +58,7 @@ class SchemaParser(Protocol):
         """Return the parsed schema.
 
         Args:
-            text: of the schema.
+            text: the schema's text.
             references: the texts of the schemas that it may use, by their names in it. A schema
                 comes after those that it uses itself.
             is_new: check also what the registry tolerates in stored and in imported schemas.

@@ -16,11 +16,15 @@ from google.protobuf.message import DecodeError
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.protobuf_normal import with_maps
-from minikafka.schema_registry.protobuf_parser import literal_of, parse_proto, unescaped
+from minikafka.schema_registry.protobuf_normal import collapse_map_entries
+from minikafka.schema_registry.protobuf_parser import (
+    build_message_literal,
+    parse_proto,
+    unescape,
+)
 from minikafka.schema_registry.protobuf_text import option_value_text
-from minikafka.schema_registry.protobuf_types import ProtobufTypes, is_shipped
-from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.protobuf_types import ProtobufTypes, is_built_in_file
+from minikafka.schema_registry.schema_limits import count_steps
 
 _Field = pb.FieldDescriptorProto
 _SCALARS = {
@@ -51,7 +55,7 @@ message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4;
 
 
 @cache
-def _file_class() -> Any:
+def _file_descriptor_class() -> Any:
     """Return a `FileDescriptorProto` with Confluent's options, and without those of this process."""
     pool = descriptor_pool.DescriptorPool()
     pool.AddSerializedFile(pb.DESCRIPTOR.serialized_pb)
@@ -67,148 +71,187 @@ def _file_class() -> Any:
 
 
 def file_of_descriptor(text: str) -> ast.File | None:
-    """Return the file that a descriptor in Base64 describes; None if the text is no descriptor.
+    """Return the file that a descriptor in Base64 describes; None if the text is not a descriptor.
 
     The names in the file are not checked.
     """
     try:
-        return _file(_file_class().FromString(b64decode(text, validate=True)))
+        return _convert_file(
+            _file_descriptor_class().FromString(b64decode(text, validate=True))
+        )
     except InvalidSchema:
         raise
     except (DecodeError, ValueError):
         return None
 
 
-def _text(value: str | bytes) -> str:
+def _decode_string(value: str | bytes) -> str:
     """Return a string of a descriptor; the library returns bytes if it is not UTF-8."""
-    spend(2)
+    count_steps(2)
     return value if isinstance(value, str) else value.decode()
 
 
-def _file(found: Any) -> ast.File:
-    if found.syntax == "editions":
+def _convert_file(descriptor: Any) -> ast.File:
+    if descriptor.syntax == "editions":
         raise InvalidSchema("editions are not supported: use proto2 or proto3")
-    elements: list[Any] = [ast.Package(_text(found.package))] if found.package else []
-    public = set(found.public_dependency)
-    weak = set(found.weak_dependency)
-    for number, name in enumerate(found.dependency):
-        elements.append(ast.Import(_text(name), weak=number in weak, public=number in public))
-    elements += _options(found)
-    is_proto3 = found.syntax == "proto3"
-    elements += [_message(each, is_proto3) for each in found.message_type]
-    elements += [*map(_enum, found.enum_type), *map(_service, found.service)]
-    elements += _extensions(found.extension, is_proto3)
-    return ast.File(syntax=_text(found.syntax) or None, file_elements=elements)
-
-
-def _message(found: Any, is_proto3: bool) -> ast.Message:
-    spend(15)
-    elements: list[Any] = _options(found)
-    groups = [ast.OneOf(_text(each.name), [*_options(each)]) for each in found.oneof_decl]
-    used: dict[int, None] = {}
-    for field in found.field:
-        made = _field(field, is_proto3)
-        if not field.HasField("oneof_index") or field.proto3_optional:
-            elements.append(made)
-        elif 0 <= field.oneof_index < len(groups):
-            made.cardinality = used[field.oneof_index] = None
-            groups[field.oneof_index].elements.append(made)
-        else:
-            raise InvalidSchema(f"the field {made.name} belongs to a oneof that does not exist")
-    elements += [groups[number] for number in sorted(used)]
-    elements += [_message(each, is_proto3) for each in found.nested_type]
-    elements += [*map(_enum, found.enum_type), *_extensions(found.extension, is_proto3)]
-    elements += _reserved(found, ast.Reserved, 1)
-    for each in found.extension_range:
-        elements.append(ast.ExtensionRange([_range_text(each, 1)], _options(each)))
-    # A record names its message by position, and the entry of a `map<K, V>` has the last one.
-    are_entries = [each.options.map_entry for each in found.nested_type]
-    if are_entries == sorted(are_entries):
-        elements = with_maps(elements)
-    return ast.Message(_text(found.name), elements)
-
-
-def _reserved(found: Any, kind: Any, excluded: int) -> list[Any]:
-    ranges = [_range_text(each, excluded) for each in found.reserved_range]
-    both = (kind(ranges, []), kind([], [_text(each) for each in found.reserved_name]))
-    return [each for each in both if each.ranges or each.names]
-
-
-def _range_text(found: Any, excluded: int) -> str:
-    spend(5)
-    last = found.end - excluded
-    if last == found.start:
-        return str(last)
-    return f"{found.start} to {'max' if last >= _FIELD_NUMBER_MAX else last}"
-
-
-def _field(found: Any, is_proto3: bool) -> ast.Field:
-    spend(5)
-    kind = _text(found.type_name) or _NAMES.get(found.type, "")
-    options = _options(found)
-    if found.HasField("default_value"):
-        text = _text(found.default_value)
-        value = text if kind == "string" else unescaped(text) if kind == "bytes" else None
-        options.append(ast.Option("default", ast.Identifier(text) if value is None else value))
-    if found.HasField("json_name"):
-        options.append(ast.Option("json_name", _text(found.json_name)))
-    is_stated = found.proto3_optional or not is_proto3 or found.label != _Field.LABEL_OPTIONAL
-    label = _CARDINALITIES[found.label] if is_stated else None
-    return ast.Field(_text(found.name), found.number, kind, label, options)
-
-
-def _extensions(fields: Iterable[Any], is_proto3: bool) -> list[ast.Extension]:
-    by_type: dict[str, list[Any]] = {}
-    for each in fields:
-        by_type.setdefault(_text(each.extendee), []).append(_field(each, is_proto3))
-    return [ast.Extension(name, each) for name, each in by_type.items()]
-
-
-def _enum(found: Any) -> ast.Enum:
-    elements: list[Any] = _options(found)
+    elements: list[Any] = (
+        [ast.Package(_decode_string(descriptor.package))] if descriptor.package else []
+    )
+    public = set(descriptor.public_dependency)
+    weak = set(descriptor.weak_dependency)
+    for number, name in enumerate(descriptor.dependency):
+        elements.append(
+            ast.Import(_decode_string(name), weak=number in weak, public=number in public)
+        )
+    elements += _convert_options(descriptor)
+    is_proto3 = descriptor.syntax == "proto3"
+    elements += [_convert_message(message, is_proto3) for message in descriptor.message_type]
     elements += [
-        ast.EnumValue(_text(each.name), each.number, _options(each)) for each in found.value
+        *map(_convert_enum, descriptor.enum_type),
+        *map(_convert_service, descriptor.service),
     ]
-    elements += _reserved(found, ast.EnumReserved, 0)
-    return ast.Enum(_text(found.name), elements)
+    elements += _convert_extensions(descriptor.extension, is_proto3)
+    return ast.File(syntax=_decode_string(descriptor.syntax) or None, file_elements=elements)
 
 
-def _service(found: Any) -> ast.Service:
+def _convert_message(descriptor: Any, is_proto3: bool) -> ast.Message:
+    count_steps(15)
+    elements: list[Any] = _convert_options(descriptor)
+    groups = [
+        ast.OneOf(_decode_string(oneof.name), [*_convert_options(oneof)])
+        for oneof in descriptor.oneof_decl
+    ]
+    used: dict[int, None] = {}
+    for field in descriptor.field:
+        declaration = _convert_field(field, is_proto3)
+        if not field.HasField("oneof_index") or field.proto3_optional:
+            elements.append(declaration)
+        elif 0 <= field.oneof_index < len(groups):
+            declaration.cardinality = used[field.oneof_index] = None
+            groups[field.oneof_index].elements.append(declaration)
+        else:
+            raise InvalidSchema(
+                f"the field {declaration.name} belongs to a oneof that does not exist"
+            )
+    elements += [groups[number] for number in sorted(used)]
+    elements += [_convert_message(nested, is_proto3) for nested in descriptor.nested_type]
+    elements += [
+        *map(_convert_enum, descriptor.enum_type),
+        *_convert_extensions(descriptor.extension, is_proto3),
+    ]
+    elements += _convert_reserved(descriptor, ast.Reserved, 1)
+    for extension_range in descriptor.extension_range:
+        elements.append(
+            ast.ExtensionRange(
+                [_range_text(extension_range, 1)], _convert_options(extension_range)
+            )
+        )
+    # A record names its message by position, and the entry of a `map<K, V>` has the last one.
+    are_entries = [nested.options.map_entry for nested in descriptor.nested_type]
+    if are_entries == sorted(are_entries):
+        elements = collapse_map_entries(elements)
+    return ast.Message(_decode_string(descriptor.name), elements)
+
+
+def _convert_reserved(descriptor: Any, kind: Any, excluded: int) -> list[Any]:
+    ranges = [_range_text(number_range, excluded) for number_range in descriptor.reserved_range]
+    both = (
+        kind(ranges, []),
+        kind([], [_decode_string(name) for name in descriptor.reserved_name]),
+    )
+    return [statement for statement in both if statement.ranges or statement.names]
+
+
+def _range_text(number_range: Any, excluded: int) -> str:
+    count_steps(5)
+    last = number_range.end - excluded
+    if last == number_range.start:
+        return str(last)
+    return f"{number_range.start} to {'max' if last >= _FIELD_NUMBER_MAX else last}"
+
+
+def _convert_field(descriptor: Any, is_proto3: bool) -> ast.Field:
+    count_steps(5)
+    kind = _decode_string(descriptor.type_name) or _NAMES.get(descriptor.type, "")
+    options = _convert_options(descriptor)
+    if descriptor.HasField("default_value"):
+        text = _decode_string(descriptor.default_value)
+        value = text if kind == "string" else unescape(text) if kind == "bytes" else None
+        options.append(ast.Option("default", ast.Identifier(text) if value is None else value))
+    if descriptor.HasField("json_name"):
+        options.append(ast.Option("json_name", _decode_string(descriptor.json_name)))
+    is_stated = (
+        descriptor.proto3_optional or not is_proto3 or descriptor.label != _Field.LABEL_OPTIONAL
+    )
+    label = _CARDINALITIES[descriptor.label] if is_stated else None
+    return ast.Field(_decode_string(descriptor.name), descriptor.number, kind, label, options)
+
+
+def _convert_extensions(fields: Iterable[Any], is_proto3: bool) -> list[ast.Extension]:
+    by_type: dict[str, list[Any]] = {}
+    for field in fields:
+        by_type.setdefault(_decode_string(field.extendee), []).append(
+            _convert_field(field, is_proto3)
+        )
+    return [ast.Extension(name, members) for name, members in by_type.items()]
+
+
+def _convert_enum(descriptor: Any) -> ast.Enum:
+    elements: list[Any] = _convert_options(descriptor)
+    elements += [
+        ast.EnumValue(_decode_string(value.name), value.number, _convert_options(value))
+        for value in descriptor.value
+    ]
+    elements += _convert_reserved(descriptor, ast.EnumReserved, 0)
+    return ast.Enum(_decode_string(descriptor.name), elements)
+
+
+def _convert_service(descriptor: Any) -> ast.Service:
     methods = [
         ast.Method(
-            _text(each.name),
-            ast.MessageType(_text(each.input_type), each.client_streaming),
-            ast.MessageType(_text(each.output_type), each.server_streaming),
-            [*_options(each)],
+            _decode_string(method.name),
+            ast.MessageType(_decode_string(method.input_type), method.client_streaming),
+            ast.MessageType(_decode_string(method.output_type), method.server_streaming),
+            [*_convert_options(method)],
         )
-        for each in found.method
+        for method in descriptor.method
     ]
-    return ast.Service(_text(found.name), [*_options(found), *methods])
+    return ast.Service(
+        _decode_string(descriptor.name), [*_convert_options(descriptor), *methods]
+    )
 
 
-def _options(found: Any) -> list[ast.Option]:
-    if not found.HasField("options"):
+def _convert_options(descriptor: Any) -> list[ast.Option]:
+    if not descriptor.HasField("options"):
         return []
     return [
-        ast.Option(f"({field.full_name})" if field.is_extension else field.name, each)
-        for field, value in found.options.ListFields()
+        ast.Option(f"({field.full_name})" if field.is_extension else field.name, item)
+        for field, value in descriptor.options.ListFields()
         if field.name != "uninterpreted_option"
-        for made in [_option_value(field, value)]
-        for each in (made if isinstance(made, list) else [made])
+        for converted in [_convert_option_value(field, value)]
+        for item in (converted if isinstance(converted, list) else [converted])
     ]
 
 
-def _option_value(field: Any, value: Any) -> Any:
-    spend(5)
+def _convert_option_value(field: Any, value: Any) -> Any:
+    count_steps(5)
     if hasattr(value, "ListFields"):
         fields = value.ListFields()
-        return literal_of([(each.name, _option_value(each, inner)) for each, inner in fields])
+        return build_message_literal(
+            [
+                (subfield.name, _convert_option_value(subfield, inner))
+                for subfield, inner in fields
+            ]
+        )
     if isinstance(value, str | bytes):
-        return _text(value)
+        return _decode_string(value)
     if hasattr(value, "keys"):
-        return [literal_of([("key", key), ("value", value[key])]) for key in sorted(value)]
+        return [
+            build_message_literal([("key", key), ("value", value[key])])
+            for key in sorted(value)
+        ]
     if not isinstance(value, int | float):
-        return [_option_value(field, each) for each in value]
+        return [_convert_option_value(field, item) for item in value]
     symbol = field.enum_type.values_by_number.get(value) if field.enum_type else None
     return ast.Identifier(symbol.name if symbol else str(value).lower())
 
@@ -216,7 +259,7 @@ def _option_value(field: Any, value: Any) -> Any:
 # --- to a descriptor -------------------------------------------------------------------------
 
 
-def serialized_file(file: ast.File, types: ProtobufTypes, imported: Collection[str]) -> str:
+def serialize_file(file: ast.File, types: ProtobufTypes, imported: Collection[str]) -> str:
     """Return the descriptor of a file in Base64.
 
     Args:
@@ -227,12 +270,12 @@ def serialized_file(file: ast.File, types: ProtobufTypes, imported: Collection[s
     Raises:
         InvalidSchema: an option has an invalid value.
     """
-    made = _file_class()(name="default")
+    descriptor = _file_descriptor_class()(name="default")
     try:
-        _Writer(file, types, imported).fill_file(made)
+        _Writer(file, types, imported).fill_file(descriptor)
     except (text_format.ParseError, UnicodeError) as error:
         raise InvalidSchema(f"the file has no descriptor: {error!s:.300}") from None
-    return b64encode(made.SerializePartialToString(deterministic=True)).decode()
+    return b64encode(descriptor.SerializePartialToString(deterministic=True)).decode()
 
 
 class _Writer:
@@ -241,164 +284,179 @@ class _Writer:
         self._types = types
         self._imported = imported
 
-    def fill_file(self, made: Any) -> None:
+    def fill_file(self, descriptor: Any) -> None:
         """Fill the descriptor of the file."""
         if self._file.syntax:
-            made.syntax = self._file.syntax
+            descriptor.syntax = self._file.syntax
         scope = self._types.package
-        for each in self._file.file_elements:
-            if isinstance(each, ast.Package):
-                made.package = each.name
-            elif isinstance(each, ast.Import):
-                self._add_import(made, each)
-            elif isinstance(each, ast.Service):
-                _fill_service(made.service.add(name=each.name), each)
+        for element in self._file.file_elements:
+            if isinstance(element, ast.Package):
+                descriptor.package = element.name
+            elif isinstance(element, ast.Import):
+                self._add_import(descriptor, element)
+            elif isinstance(element, ast.Service):
+                _fill_service(descriptor.service.add(name=element.name), element)
             else:
-                self._add_definition(made, made.message_type, each, scope)
+                self._add_definition(descriptor, descriptor.message_type, element, scope)
 
-    def _add_import(self, made: Any, found: ast.Import) -> None:
-        spend(10)
-        if found.name in self._imported or is_shipped(found.name):
-            if found.public or found.weak:
-                numbers = made.public_dependency if found.public else made.weak_dependency
-                numbers.append(len(made.dependency))
-            made.dependency.append(found.name)
+    def _add_import(self, descriptor: Any, declaration: ast.Import) -> None:
+        count_steps(10)
+        if declaration.name in self._imported or is_built_in_file(declaration.name):
+            if declaration.public or declaration.weak:
+                numbers = (
+                    descriptor.public_dependency
+                    if declaration.public
+                    else descriptor.weak_dependency
+                )
+                numbers.append(len(descriptor.dependency))
+            descriptor.dependency.append(declaration.name)
 
-    def _add_definition(self, made: Any, messages: Any, found: Any, scope: str) -> None:
+    def _add_definition(
+        self, descriptor: Any, messages: Any, declaration: Any, scope: str
+    ) -> None:
         """Add a message, an enum, extensions or an option to a file or to a message."""
-        spend(5)
-        if isinstance(found, ast.Message):
-            self._fill_message(messages.add(name=found.name), found.elements, scope)
-        elif isinstance(found, ast.Enum):
-            _fill_enum(made.enum_type.add(name=found.name), found)
-        elif isinstance(found, ast.Extension):
-            for each in found.elements:
+        count_steps(5)
+        if isinstance(declaration, ast.Message):
+            self._fill_message(messages.add(name=declaration.name), declaration.elements, scope)
+        elif isinstance(declaration, ast.Enum):
+            _fill_enum(descriptor.enum_type.add(name=declaration.name), declaration)
+        elif isinstance(declaration, ast.Extension):
+            for field in declaration.elements:
                 self._fill_field(
-                    made.extension.add(extendee=found.typeName), each, messages, scope
+                    descriptor.extension.add(extendee=declaration.typeName),
+                    field,
+                    messages,
+                    scope,
                 )
         else:
-            _set_options(made, [found])
+            _set_options(descriptor, [declaration])
 
-    def _fill_message(self, made: Any, elements: list[Any], outer: str) -> None:
-        scope = f"{outer}.{made.name}" if outer else made.name
+    def _fill_message(self, descriptor: Any, elements: list[Any], outer: str) -> None:
+        scope = f"{outer}.{descriptor.name}" if outer else descriptor.name
         # The entries of maps come last, so that other messages have the positions of the text.
-        for each in sorted(elements, key=lambda each: not isinstance(each, ast.Message)):
-            if isinstance(each, ast.OneOf):
-                _set_options(made.oneof_decl.add(name=each.name), each.elements)
-                for member in each.elements:
+        for element in sorted(
+            elements, key=lambda element: not isinstance(element, ast.Message)
+        ):
+            if isinstance(element, ast.OneOf):
+                _set_options(descriptor.oneof_decl.add(name=element.name), element.elements)
+                for member in element.elements:
                     if not isinstance(member, ast.Option):
-                        field = made.field.add(oneof_index=len(made.oneof_decl) - 1)
-                        self._fill_field(field, member, made.nested_type, scope)
-            elif isinstance(each, ast.Field | ast.MapField | ast.Group):
-                self._fill_field(made.field.add(), each, made.nested_type, scope)
-            elif isinstance(each, ast.Reserved | ast.ExtensionRange):
-                _add_ranges(made, each, _FIELD_NUMBER_MAX, 1)
+                        field = descriptor.field.add(oneof_index=len(descriptor.oneof_decl) - 1)
+                        self._fill_field(field, member, descriptor.nested_type, scope)
+            elif isinstance(element, ast.Field | ast.MapField | ast.Group):
+                self._fill_field(descriptor.field.add(), element, descriptor.nested_type, scope)
+            elif isinstance(element, ast.Reserved | ast.ExtensionRange):
+                _add_ranges(descriptor, element, _FIELD_NUMBER_MAX, 1)
             else:
-                self._add_definition(made, made.nested_type, each, scope)
-        entries = {each.name for each in made.nested_type if each.options.map_entry}
-        for field in made.field:
-            spend()
+                self._add_definition(descriptor, descriptor.nested_type, element, scope)
+        entries = {nested.name for nested in descriptor.nested_type if nested.options.map_entry}
+        for field in descriptor.field:
+            count_steps()
             if not field.HasField("type") and field.type_name.rpartition(".")[2] in entries:
                 field.type = _Field.TYPE_MESSAGE  # `ProtobufTypes` has maps, not their entries
             if field.proto3_optional:  # its oneof comes after all others
-                field.oneof_index = len(made.oneof_decl)
-                made.oneof_decl.add(name=f"_{field.name}")
+                field.oneof_index = len(descriptor.oneof_decl)
+                descriptor.oneof_decl.add(name=f"_{field.name}")
 
-    def _fill_field(self, made: Any, found: Any, messages: Any, scope: str) -> None:
-        spend(5)
-        made.name = found.name
-        made.number = found.number
-        if isinstance(found, ast.MapField):
-            words = (word[:1].upper() + word[1:] for word in found.name.split("_"))
+    def _fill_field(self, descriptor: Any, field: Any, messages: Any, scope: str) -> None:
+        count_steps(5)
+        descriptor.name = field.name
+        descriptor.number = field.number
+        if isinstance(field, ast.MapField):
+            words = (word[:1].upper() + word[1:] for word in field.name.split("_"))
             entry = messages.add(name=f"{''.join(words)}Entry")
             entry.options.map_entry = True
             for number, name, kind in (
-                (1, "key", found.key_type),
-                (2, "value", found.value_type),
+                (1, "key", field.key_type),
+                (2, "value", field.value_type),
             ):
                 self._fill_field(entry.field.add(), ast.Field(name, number, kind), None, scope)
-            made.label = _Field.LABEL_REPEATED
-            made.type = _Field.TYPE_MESSAGE
-            made.type_name = entry.name
+            descriptor.label = _Field.LABEL_REPEATED
+            descriptor.type = _Field.TYPE_MESSAGE
+            descriptor.type_name = entry.name
         else:
-            made.label = _LABELS[found.cardinality or ast.FieldCardinality.OPTIONAL]
+            descriptor.label = _LABELS[field.cardinality or ast.FieldCardinality.OPTIONAL]
             if (
                 self._file.syntax == "proto3"
-                and found.cardinality is ast.FieldCardinality.OPTIONAL
+                and field.cardinality is ast.FieldCardinality.OPTIONAL
             ):
-                made.proto3_optional = True
-        if isinstance(found, ast.Group):
-            self._fill_message(messages.add(name=found.name), found.elements, scope)
-            made.name, made.type_name = found.name.lower(), found.name
-            made.type = _Field.TYPE_GROUP
+                descriptor.proto3_optional = True
+        if isinstance(field, ast.Group):
+            self._fill_message(messages.add(name=field.name), field.elements, scope)
+            descriptor.name, descriptor.type_name = field.name.lower(), field.name
+            descriptor.type = _Field.TYPE_GROUP
             return
-        if isinstance(found, ast.Field):
-            self._set_type(made, found.type, scope)
-        _set_field_options(made, found.options)
+        if isinstance(field, ast.Field):
+            self._set_type(descriptor, field.type, scope)
+        _set_field_options(descriptor, field.options)
 
-    def _set_type(self, made: Any, name: str, scope: str) -> None:
+    def _set_type(self, descriptor: Any, name: str, scope: str) -> None:
         if name in _SCALARS:
-            made.type = _SCALARS[name]
+            descriptor.type = _SCALARS[name]
             return
-        made.type_name = name
-        if (found := self._types.find(name, scope)) is not None:
-            made.type = _Field.TYPE_ENUM if found.is_enum else _Field.TYPE_MESSAGE
+        descriptor.type_name = name
+        if (named_type := self._types.find(name, scope)) is not None:
+            descriptor.type = _Field.TYPE_ENUM if named_type.is_enum else _Field.TYPE_MESSAGE
 
 
-def _set_field_options(made: Any, options: list[ast.Option]) -> None:
+def _set_field_options(descriptor: Any, options: list[ast.Option]) -> None:
     for option in options:
         text = (
             option.value if isinstance(option.value, str) else option_value_text(option.value)
         )
-        if option.name == "default" and made.type == _Field.TYPE_BYTES:
-            made.default_value = text_encoding.CEscape(
+        if option.name == "default" and descriptor.type == _Field.TYPE_BYTES:
+            descriptor.default_value = text_encoding.CEscape(
                 text.encode(errors="surrogateescape"), False
             )
         elif option.name in ("default", "json_name"):
             name = "default_value" if option.name == "default" else "json_name"
-            setattr(made, name, text.encode().decode())  # raises for a byte that is not UTF-8
-    _set_options(made, options)
+            setattr(
+                descriptor, name, text.encode().decode()
+            )  # raises for a byte that is not UTF-8
+    _set_options(descriptor, options)
 
 
-def _add_ranges(made: Any, found: Any, highest: int, excluded: int) -> None:
-    is_reserved = not isinstance(found, ast.ExtensionRange)
-    for text in found.ranges:
-        spend(5)
+def _add_ranges(descriptor: Any, declaration: Any, highest: int, excluded: int) -> None:
+    is_reserved = not isinstance(declaration, ast.ExtensionRange)
+    for text in declaration.ranges:
+        count_steps(5)
         first, _, last = text.partition(" to ")
         end = highest if last == "max" else min(highest, int(last or first))
-        ranges = made.reserved_range if is_reserved else made.extension_range
+        ranges = descriptor.reserved_range if is_reserved else descriptor.extension_range
         added = ranges.add(start=int(first), end=end + excluded)
-        _set_options(added, () if is_reserved else found.options)
+        _set_options(added, () if is_reserved else declaration.options)
     if is_reserved:
-        made.reserved_name.extend(name.encode().decode() for name in found.names)
+        descriptor.reserved_name.extend(name.encode().decode() for name in declaration.names)
 
 
-def _fill_enum(made: Any, found: ast.Enum) -> None:
-    _set_options(made, found.elements)
-    for each in found.elements:
-        spend(3)
-        if isinstance(each, ast.EnumValue):
-            _set_options(made.value.add(name=each.name, number=each.number), each.options)
-        elif isinstance(each, ast.EnumReserved):
-            _add_ranges(made, each, _ENUM_NUMBER_MAX, 0)
-
-
-def _fill_service(made: Any, found: ast.Service) -> None:
-    _set_options(made, found.elements)
-    for each in found.elements:
-        spend(5)
-        if isinstance(each, ast.Method):
-            method = made.method.add(
-                name=each.name,
-                input_type=each.input_type.type,
-                output_type=each.output_type.type,
-                client_streaming=each.input_type.stream or None,
-                server_streaming=each.output_type.stream or None,
+def _fill_enum(descriptor: Any, enum: ast.Enum) -> None:
+    _set_options(descriptor, enum.elements)
+    for element in enum.elements:
+        count_steps(3)
+        if isinstance(element, ast.EnumValue):
+            _set_options(
+                descriptor.value.add(name=element.name, number=element.number), element.options
             )
-            _set_options(method, each.elements)
+        elif isinstance(element, ast.EnumReserved):
+            _add_ranges(descriptor, element, _ENUM_NUMBER_MAX, 0)
 
 
-def _set_options(made: Any, elements: Iterable[Any]) -> None:
+def _fill_service(descriptor: Any, service: ast.Service) -> None:
+    _set_options(descriptor, service.elements)
+    for element in service.elements:
+        count_steps(5)
+        if isinstance(element, ast.Method):
+            method = descriptor.method.add(
+                name=element.name,
+                input_type=element.input_type.type,
+                output_type=element.output_type.type,
+                client_streaming=element.input_type.stream or None,
+                server_streaming=element.output_type.stream or None,
+            )
+            _set_options(method, element.elements)
+
+
+def _set_options(descriptor: Any, elements: Iterable[Any]) -> None:
     """Set the options among some declarations; the library reads and checks their values."""
     for option in elements:
         if not isinstance(option, ast.Option):
@@ -408,8 +466,10 @@ def _set_options(made: Any, elements: Iterable[Any]) -> None:
         )
         if first.startswith("(confluent:") and first.endswith("_meta)"):
             first = f"[{first[1:-1].replace(':', '.')}]"
-        elif first not in made.options.DESCRIPTOR.fields_by_name or "(" in option.name:
+        elif first not in descriptor.options.DESCRIPTOR.fields_by_name or "(" in option.name:
             continue
         text = " { ".join((first, *inner)) + f": {option_value_text(option.value)}"
-        spend(20 + len(text) // 2)
-        text_format.Merge(text + " }" * len(inner), made.options, allow_unknown_extension=True)
+        count_steps(20 + len(text) // 2)
+        text_format.Merge(
+            text + " }" * len(inner), descriptor.options, allow_unknown_extension=True
+        )

@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import check_depth, spend
+from minikafka.schema_registry.schema_limits import check_depth, count_steps
 
 BLOCK_LEVELS_MAX = 64
 """The limit of nested braces. protoc has a limit of 32 nested messages."""
@@ -34,7 +34,7 @@ _ESCAPE = re.compile(
     re.DOTALL,
 )
 _CONTROLS = dict(zip(b"abfnrtv", b"\a\b\f\n\r\t\v", strict=True))
-_LABELS = {each.value.lower(): each for each in ast.FieldCardinality}
+_LABELS = {label.value.lower(): label for label in ast.FieldCardinality}
 _NO_OPTIONS: Any = ()  # a list for each field would double the objects that Python's collector visits
 _LAST_OPTIONS = {"default": 1, "json_name": 2}
 
@@ -45,17 +45,17 @@ def parse_proto(text: str) -> ast.File:
     Raises:
         InvalidSchema: the text has a syntax error.
     """
-    return _Parser(text).file()
+    return _Parser(text).parse_file()
 
 
-def unescaped(text: str) -> str:
+def unescape(text: str) -> str:
     """Return the value of a string with escapes. A byte that is not UTF-8 becomes a surrogate."""
-    return _ESCAPE.sub(_bytes_of, text.encode()).decode(errors="surrogateescape")
+    return _ESCAPE.sub(_decode_escape, text.encode()).decode(errors="surrogateescape")
 
 
-def _bytes_of(found: re.Match[bytes]) -> bytes:
-    spend(2)
-    octal, hexadecimal, short, long, other = found.groups()
+def _decode_escape(match: re.Match[bytes]) -> bytes:
+    count_steps(2)
+    octal, hexadecimal, short, long, other = match.groups()
     if other is not None:
         return bytes([_CONTROLS.get(other[0], other[0])])
     if short or long:
@@ -63,15 +63,17 @@ def _bytes_of(found: re.Match[bytes]) -> bytes:
     return bytes([int(octal, 8) & 0xFF if octal else int(hexadecimal, 16)])
 
 
-def literal_of(entries: list[tuple[str, Any]]) -> ast.MessageLiteral:
+def build_message_literal(entries: list[tuple[str, Any]]) -> ast.MessageLiteral:
     """Return the value of a message. The values of a repeated name become one list."""
     by_name: dict[str, list[Any]] = {}
     for name, value in entries:
-        spend()
+        count_steps()
         by_name.setdefault(name, []).append(value)
     fields: list[Any] = []
     for name, values in by_name.items():
-        flat = [one for each in values for one in (each if isinstance(each, list) else [each])]
+        flat = [
+            item for value in values for item in (value if isinstance(value, list) else [value])
+        ]
         fields.append(ast.MessageLiteralField(name, values[0] if len(values) == 1 else flat))
     return ast.MessageLiteral(fields)
 
@@ -83,23 +85,24 @@ class _Parser:
         self._begin = 0
         self._end = 0
         self._depth = 0
-        self._take()
+        self._take_token()
 
     # --- tokens ----------------------------------------------------------------------------
 
-    def _take(self) -> str:
+    def _take_token(self) -> str:
         """Return the current token, and read the next one; "" is the end."""
         taken = self._token
         while True:
-            spend()
-            found = _TOKEN.match(self._text, self._end)
-            assert found is not None
-            self._token, (self._begin, self._end) = found[0], found.span()
-            if found[1] is None:
+            count_steps()
+            match = _TOKEN.match(self._text, self._end)
+            assert match is not None
+            self._token = match[0]
+            self._begin, self._end = match.span()
+            if match[1] is None:
                 return taken
 
     def _skip(self, token: str) -> bool:
-        return self._token == token and bool(self._take())
+        return self._token == token and bool(self._take_token())
 
     def _expect(self, token: str) -> None:
         if not self._skip(token):
@@ -108,233 +111,260 @@ class _Parser:
     def _fail(self, expected: str) -> NoReturn:
         line = self._text.count("\n", 0, self._begin) + 1
         column = self._begin - self._text.rfind("\n", 0, self._begin)
-        found = f"{self._token!r:.100}" if self._token else "the end"
-        raise InvalidSchema(f"line {line}, column {column}: expected {expected}, not {found}")
+        actual = f"{self._token!r:.100}" if self._token else "the end"
+        raise InvalidSchema(f"line {line}, column {column}: expected {expected}, not {actual}")
 
-    def _word(self, pattern: re.Pattern[str] = _NAME) -> str:
+    def _parse_name(self, pattern: re.Pattern[str] = _NAME) -> str:
         if not pattern.fullmatch(self._token):
             self._fail("a name")
-        return self._take()
+        return self._take_token()
 
-    def _integer(self) -> int:
-        found = _INTEGER.fullmatch(self._token) or self._fail("an integer")
+    def _parse_integer(self) -> int:
+        match = _INTEGER.fullmatch(self._token) or self._fail("an integer")
         value = (
-            int(found[2], 16) if found[2] else int(found[3], 8) if found[3] else int(found[4])
+            int(match[2], 16) if match[2] else int(match[3], 8) if match[3] else int(match[4])
         )
-        value = -value if found[1] else value
+        value = -value if match[1] else value
         if not -(2**31) <= value < 2**31:
             self._fail("an integer of 32 bits")
-        self._take()
+        self._take_token()
         return value
 
     def _is_string(self) -> bool:
         return len(self._token) > 1 and self._token[0] in "\"'"
 
-    def _string(self) -> str:
+    def _parse_string(self) -> str:
         """Read a string; adjacent strings are one."""
         if not self._is_string():
             self._fail("a string")
         parts = []
         while self._is_string():
-            parts.append(unescaped(self._take()[1:-1]).encode(errors="surrogateescape"))
+            parts.append(unescape(self._take_token()[1:-1]).encode(errors="surrogateescape"))
         return b"".join(parts).decode(errors="surrogateescape")
 
-    def _separated(self, read: Callable[[], Any]) -> list[Any]:
-        found = [read()]
+    def _parse_comma_separated(self, read: Callable[[], Any]) -> list[Any]:
+        items = [read()]
         while self._skip(","):
-            found.append(read())
-        return found
+            items.append(read())
+        return items
 
-    def _inside(self, begin: str, end: str, separators: tuple[str, ...]) -> Iterator[None]:
+    def _iterate_bracketed_entries(
+        self, begin: str, end: str, separators: tuple[str, ...]
+    ) -> Iterator[None]:
         """Yield once for each entry between two brackets."""
         self._expect(begin)
         self._depth += 1
         check_depth(self._depth, BLOCK_LEVELS_MAX)
         while not self._skip(end):
             if self._token in separators:
-                self._take()
+                self._take_token()
             else:
                 yield
         self._depth -= 1
 
-    def _block(self, read: Callable[[], Any]) -> list[Any]:
+    def _parse_block(self, read: Callable[[], Any]) -> list[Any]:
         """Read declarations in braces; each kind of block can have options."""
         return [
-            self._option_line() if self._skip("option") else read()
-            for _ in self._inside("{", "}", (";",))
+            self._parse_option_line() if self._skip("option") else read()
+            for _ in self._iterate_bracketed_entries("{", "}", (";",))
         ]
 
-    def _ended(self, element: Any) -> Any:
+    def _expect_semicolon_after(self, element: Any) -> Any:
         self._expect(";")
         return element
 
     # --- declarations ----------------------------------------------------------------------
 
-    def file(self) -> ast.File:
+    def parse_file(self) -> ast.File:
         """Read the whole text."""
         file = ast.File()
         if self._token in ("syntax", "edition"):
-            keyword = self._take()
+            keyword = self._take_token()
             self._expect("=")
-            setattr(file, keyword, self._ended(self._string()))
+            setattr(file, keyword, self._expect_semicolon_after(self._parse_string()))
         while self._token:
             if not self._skip(";"):
-                file.file_elements.append(self._file_element())
+                file.file_elements.append(self._parse_file_element())
         return file
 
-    def _file_element(self) -> Any:
+    def _parse_file_element(self) -> Any:
         if self._skip("package"):
-            return self._ended(ast.Package(self._word(_FULL_NAME)))
+            return self._expect_semicolon_after(ast.Package(self._parse_name(_FULL_NAME)))
         if self._skip("import"):
             public = self._skip("public")
             weak = not public and self._skip("weak")
-            return self._ended(ast.Import(self._string(), weak=weak, public=public))
+            return self._expect_semicolon_after(
+                ast.Import(self._parse_string(), weak=weak, public=public)
+            )
         if self._skip("option"):
-            return self._option_line()
+            return self._parse_option_line()
         if self._skip("service"):
-            return ast.Service(self._word(), self._block(self._method))
-        return self._definition() or self._fail("a message, an enum or another declaration")
+            return ast.Service(self._parse_name(), self._parse_block(self._parse_method))
+        return self._parse_definition() or self._fail(
+            "a message, an enum or another declaration"
+        )
 
-    def _definition(self) -> Any:
+    def _parse_definition(self) -> Any:
         if self._skip("message"):
-            return ast.Message(self._word(), self._block(self._message_element))
+            return ast.Message(
+                self._parse_name(), self._parse_block(self._parse_message_element)
+            )
         if self._skip("enum"):
-            return ast.Enum(self._word(), self._block(self._enum_element))
+            return ast.Enum(self._parse_name(), self._parse_block(self._parse_enum_element))
         if self._skip("extend"):
-            return ast.Extension(self._word(_FULL_NAME), self._fields())
+            return ast.Extension(self._parse_name(_FULL_NAME), self._parse_fields())
         return None
 
-    def _fields(self) -> list[Any]:
-        return [self._field() for _ in self._inside("{", "}", (";",))]
+    def _parse_fields(self) -> list[Any]:
+        return [self._parse_field() for _ in self._iterate_bracketed_entries("{", "}", (";",))]
 
-    def _message_element(self) -> Any:
+    def _parse_message_element(self) -> Any:
         if self._skip("oneof"):
-            return ast.OneOf(self._word(), self._block(lambda: self._unlabeled_field(None)))
-        if self._skip("reserved"):
-            return ast.Reserved(*self._reserved())
-        if self._skip("extensions"):
-            return self._ended(
-                ast.ExtensionRange(self._separated(self._range), self._options())
+            return ast.OneOf(
+                self._parse_name(), self._parse_block(lambda: self._parse_unlabeled_field(None))
             )
-        return self._definition() or self._field()
-
-    def _field(self) -> Any:
-        return self._unlabeled_field(_LABELS[self._take()] if self._token in _LABELS else None)
-
-    def _unlabeled_field(self, label: ast.FieldCardinality | None) -> Any:
-        spend(3)
-        kind = self._word(_FULL_NAME)
-        if kind == "map" and label is None and self._skip("<"):
-            key = self._word(_FULL_NAME)
-            self._expect(",")
-            value = self._word(_FULL_NAME)
-            self._expect(">")
-            return self._ended(ast.MapField(*self._numbered(), key, value, self._options()))
-        if kind == "group":
-            return ast.Group(*self._numbered(), label, self._fields())
-        return self._ended(ast.Field(*self._numbered(), kind, label, self._options()))
-
-    def _numbered(self) -> tuple[str, int]:
-        name = self._word()
-        self._expect("=")
-        return name, self._integer()
-
-    def _enum_element(self) -> Any:
         if self._skip("reserved"):
-            return ast.EnumReserved(*self._reserved())
-        return self._ended(ast.EnumValue(*self._numbered(), self._options()))
+            return ast.Reserved(*self._parse_reserved())
+        if self._skip("extensions"):
+            return self._expect_semicolon_after(
+                ast.ExtensionRange(
+                    self._parse_comma_separated(self._parse_range), self._parse_options()
+                )
+            )
+        return self._parse_definition() or self._parse_field()
 
-    def _reserved(self) -> tuple[list[str], list[str]]:
+    def _parse_field(self) -> Any:
+        return self._parse_unlabeled_field(
+            _LABELS[self._take_token()] if self._token in _LABELS else None
+        )
+
+    def _parse_unlabeled_field(self, label: ast.FieldCardinality | None) -> Any:
+        count_steps(3)
+        kind = self._parse_name(_FULL_NAME)
+        if kind == "map" and label is None and self._skip("<"):
+            key = self._parse_name(_FULL_NAME)
+            self._expect(",")
+            value = self._parse_name(_FULL_NAME)
+            self._expect(">")
+            return self._expect_semicolon_after(
+                ast.MapField(*self._parse_name_and_number(), key, value, self._parse_options())
+            )
+        if kind == "group":
+            return ast.Group(*self._parse_name_and_number(), label, self._parse_fields())
+        return self._expect_semicolon_after(
+            ast.Field(*self._parse_name_and_number(), kind, label, self._parse_options())
+        )
+
+    def _parse_name_and_number(self) -> tuple[str, int]:
+        name = self._parse_name()
+        self._expect("=")
+        return name, self._parse_integer()
+
+    def _parse_enum_element(self) -> Any:
+        if self._skip("reserved"):
+            return ast.EnumReserved(*self._parse_reserved())
+        return self._expect_semicolon_after(
+            ast.EnumValue(*self._parse_name_and_number(), self._parse_options())
+        )
+
+    def _parse_reserved(self) -> tuple[list[str], list[str]]:
         ranges: list[str] = []
         names: list[str] = []
-        self._separated(
+        self._parse_comma_separated(
             lambda: (
-                names.append(self._string())
+                names.append(self._parse_string())
                 if self._is_string()
-                else ranges.append(self._range())
+                else ranges.append(self._parse_range())
             )
         )
         self._expect(";")
         return ranges, names
 
-    def _range(self) -> str:
-        first = self._integer()
+    def _parse_range(self) -> str:
+        first = self._parse_integer()
         if not self._skip("to"):
             return str(first)
-        return f"{first} to {'max' if self._skip('max') else self._integer()}"
+        return f"{first} to {'max' if self._skip('max') else self._parse_integer()}"
 
-    def _method(self) -> ast.Method:
+    def _parse_method(self) -> ast.Method:
         self._expect("rpc")
-        name = self._word()
-        taken = self._message_type()
+        name = self._parse_name()
+        input_type = self._parse_message_type()
         self._expect("returns")
-        method = ast.Method(name, taken, self._message_type())
+        method = ast.Method(name, input_type, self._parse_message_type())
         if not self._skip(";"):
-            method.elements = self._block(lambda: self._fail("an option"))
+            method.elements = self._parse_block(lambda: self._fail("an option"))
         return method
 
-    def _message_type(self) -> ast.MessageType:
+    def _parse_message_type(self) -> ast.MessageType:
         self._expect("(")
         stream = self._skip("stream")
-        found = ast.MessageType(self._word(_FULL_NAME), stream)
+        message_type = ast.MessageType(self._parse_name(_FULL_NAME), stream)
         self._expect(")")
-        return found
+        return message_type
 
     # --- options ---------------------------------------------------------------------------
 
-    def _option_line(self) -> Any:
-        return self._ended(self._option())
+    def _parse_option_line(self) -> Any:
+        return self._expect_semicolon_after(self._parse_option())
 
-    def _options(self) -> Any:
+    def _parse_options(self) -> Any:
         """Read the options in brackets, if there are any."""
         if not self._skip("["):
             return _NO_OPTIONS
-        found = self._separated(self._option)
+        options = self._parse_comma_separated(self._parse_option)
         self._expect("]")
-        return sorted(found, key=lambda each: _LAST_OPTIONS.get(each.name, 0))
+        return sorted(options, key=lambda option: _LAST_OPTIONS.get(option.name, 0))
 
-    def _option(self) -> ast.Option:
-        parts = [self._option_name_part()]
+    def _parse_option(self) -> ast.Option:
+        parts = [self._parse_option_name_part()]
         while not self._skip("="):
             if self._skip(".") or parts[-1].endswith("."):
-                parts.append(f".{self._option_name_part()}")
+                parts.append(f".{self._parse_option_name_part()}")
             elif self._token.startswith("."):
-                parts.append(self._option_name_part())
+                parts.append(self._parse_option_name_part())
             else:
                 self._fail("'='")
-        return ast.Option("".join(parts).replace("..", "."), self._value())
+        return ast.Option("".join(parts).replace("..", "."), self._parse_value())
 
-    def _option_name_part(self) -> str:
+    def _parse_option_name_part(self) -> str:
         """Read names with dots, or one name in parentheses."""
         if not self._skip("("):
             if not _FULL_NAME.fullmatch(self._token.removesuffix(".")):
                 self._fail("the name of an option")
-            return self._take()
-        name = self._word(_FULL_NAME)
+            return self._take_token()
+        name = self._parse_name(_FULL_NAME)
         self._expect(")")
         return f"({name})"
 
-    def _value(self) -> Any:
+    def _parse_value(self) -> Any:
         if self._is_string():
-            return self._string()
+            return self._parse_string()
         if self._token == "[":
-            return [self._value() for _ in self._inside("[", "]", (",",))]
+            return [
+                self._parse_value() for _ in self._iterate_bracketed_entries("[", "]", (",",))
+            ]
         if self._token in ("{", "<"):
             end = "}" if self._token == "{" else ">"
-            return literal_of(
-                [self._entry() for _ in self._inside(self._token, end, (",", ";"))]
+            return build_message_literal(
+                [
+                    self._parse_literal_entry()
+                    for _ in self._iterate_bracketed_entries(self._token, end, (",", ";"))
+                ]
             )
         if not _SCALAR.fullmatch(self._token):
             self._fail("a value")
-        return ast.Identifier(self._take())
+        return ast.Identifier(self._take_token())
 
-    def _entry(self) -> tuple[str, Any]:
+    def _parse_literal_entry(self) -> tuple[str, Any]:
         if self._skip("["):
-            name = self._word(_FULL_NAME)
-            name = f"[{name}/{self._word(_FULL_NAME)}]" if self._skip("/") else f"[{name}]"
+            name = self._parse_name(_FULL_NAME)
+            name = (
+                f"[{name}/{self._parse_name(_FULL_NAME)}]" if self._skip("/") else f"[{name}]"
+            )
             self._expect("]")
         else:
-            name = self._word()
+            name = self._parse_name()
         if self._token not in ("{", "<", "["):
             self._expect(":")
-        return name, self._value()
+        return name, self._parse_value()

@@ -1,4 +1,4 @@
-"""Protobuf schemas in the registry, and the data of one that another one reads wrongly.
+"""Protobuf schemas in the registry, and their compatibility.
 
 A schema is the text of a `.proto` file; clients in Python send and want a serialized descriptor in
 Base64. Fields are compared by number, because data has no names. Some types have the same encoding,
@@ -15,8 +15,12 @@ from typing import TYPE_CHECKING, Any
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.protobuf_descriptors import file_of_descriptor, serialized_file
-from minikafka.schema_registry.protobuf_normal import check_types, normal_file, plain_file
+from minikafka.schema_registry.protobuf_descriptors import file_of_descriptor, serialize_file
+from minikafka.schema_registry.protobuf_normal import (
+    canonicalize_maps_and_reserved,
+    check_types,
+    normalize_file,
+)
 from minikafka.schema_registry.protobuf_parser import parse_proto
 from minikafka.schema_registry.protobuf_text import protobuf_text
 from minikafka.schema_registry.protobuf_types import (
@@ -31,7 +35,7 @@ from minikafka.schema_registry.schema_limits import (
     SchemaChange,
     TypePair,
     compare_deeply,
-    spend,
+    count_steps,
 )
 
 if TYPE_CHECKING:
@@ -45,9 +49,12 @@ def parse_protobuf_schema(
     text: str, references: Mapping[str, str], *, is_new: bool = True
 ) -> ProtobufSchema:
     """Return the parsed schema; see `SchemaParser`."""
-    file = _parsed(text)
-    imported = {name: plain_file(_parsed(each)) for name, each in references.items()}
-    plain = plain_file(file)
+    file = _parse_text_or_descriptor(text)
+    imported = {
+        name: canonicalize_maps_and_reserved(_parse_text_or_descriptor(source))
+        for name, source in references.items()
+    }
+    plain = canonicalize_maps_and_reserved(file)
     types = ProtobufTypes(plain, imported)
     if is_new:
         _check_file(file)
@@ -55,7 +62,7 @@ def parse_protobuf_schema(
     return ProtobufSchema(protobuf_text(file), types, tuple(imported))
 
 
-def _parsed(text: str) -> ast.File:
+def _parse_text_or_descriptor(text: str) -> ast.File:
     """Return the file of a text or of a serialized descriptor."""
     described = None if text.startswith("//") else file_of_descriptor(text)
     # A descriptor can have any names, so its text has to pass the parser.
@@ -81,46 +88,53 @@ class ProtobufSchema:
     @cached_property
     def normal_text(self) -> str:
         """The text with full names, and with sorted imports, options and fields."""
-        file = plain_file(parse_proto(self.text))
-        return protobuf_text(normal_file(file, self._types))
+        file = canonicalize_maps_and_reserved(parse_proto(self.text))
+        return protobuf_text(normalize_file(file, self._types))
 
     @cached_property
     def comparable_text(self) -> str:
         """The text without the differences that a conversion to a descriptor causes."""
-        return protobuf_text(plain_file(parse_proto(self.text)))
+        return protobuf_text(canonicalize_maps_and_reserved(parse_proto(self.text)))
 
-    def text_in(self, notation: str) -> str:
+    def text_in_format(self, notation: str) -> str:
         """Return the text in the notation "serialized" or "ignore_extensions", or unchanged."""
         if notation == "serialized":
-            return serialized_file(parse_proto(self.text), self._types, self._imported)
+            return serialize_file(parse_proto(self.text), self._types, self._imported)
         if notation == "ignore_extensions":
             file = parse_proto(self.text)
-            return protobuf_text(replace(file, file_elements=_unextended(file.file_elements)))
+            return protobuf_text(
+                replace(file, file_elements=_strip_extensions(file.file_elements))
+            )
         return self.text
 
-    def problems_with(self, written: ParsedSchema, names: tuple[str, str]) -> list[str]:
+    def find_read_incompatibilities(
+        self, written: ParsedSchema, names: tuple[str, str]
+    ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(written, ProtobufSchema)
         reader, writer = names
         return [
             f'{{errorType:"{kind}", description:"the {reader} schema reads data of the {writer} '
             f"one wrongly at path '{path}'\"}}"
-            for kind, path in changed_encodings(written._types, self._types)
+            for kind, path in find_incompatible_changes(written._types, self._types)
         ]
 
 
-def _unextended(elements: list[Any]) -> list[Any]:
+def _strip_extensions(elements: list[Any]) -> list[Any]:
     """Return declarations without extensions, and without custom options but Confluent's."""
     kept = []
-    for each in elements:
-        spend(3)
-        is_custom = isinstance(each, ast.Option) and each.name.startswith("(")
-        if is_custom and not each.name.startswith("(confluent."):
+    for element in elements:
+        count_steps(3)
+        is_custom = isinstance(element, ast.Option) and element.name.startswith("(")
+        if is_custom and not element.name.startswith("(confluent."):
             continue
-        if not isinstance(each, ast.Extension | ast.ExtensionRange):
-            inner = [name for name in ("elements", "options") if hasattr(each, name)]
+        if not isinstance(element, ast.Extension | ast.ExtensionRange):
+            inner = [name for name in ("elements", "options") if hasattr(element, name)]
             kept.append(
-                replace(each, **{name: _unextended(getattr(each, name)) for name in inner})
+                replace(
+                    element,
+                    **{name: _strip_extensions(getattr(element, name)) for name in inner},
+                )
             )
     return kept
 
@@ -133,42 +147,46 @@ def _check_file(file: ast.File) -> None:
         raise InvalidSchema("editions are not supported: use proto2 or proto3")
     if file.syntax not in (None, "proto2", "proto3"):
         raise InvalidSchema(f"the syntax must be proto2 or proto3, not {file.syntax!r:.100}")
-    if sum(isinstance(each, ast.Package) for each in file.file_elements) > 1:
+    if sum(isinstance(element, ast.Package) for element in file.file_elements) > 1:
         raise InvalidSchema("the file has more than one package")
     _check_block(file.file_elements, "the file", is_proto3=file.syntax == "proto3")
 
 
-def _check_block(elements: list[Any], place: str, *, is_proto3: bool) -> None:
+def _check_block(elements: list[Any], block_name: str, *, is_proto3: bool) -> None:
     members = list(elements)
-    for each in elements:
-        spend(2)
-        if isinstance(each, ast.OneOf):
-            members += each.elements
-        elif isinstance(each, ast.Field | ast.Group):
-            _check_label(each, is_proto3=is_proto3)
-        elif isinstance(each, ast.MapField) and each.key_type not in _KEY_TYPES:
+    for element in elements:
+        count_steps(2)
+        if isinstance(element, ast.OneOf):
+            members += element.elements
+        elif isinstance(element, ast.Field | ast.Group):
+            _check_label(element, is_proto3=is_proto3)
+        elif isinstance(element, ast.MapField) and element.key_type not in _KEY_TYPES:
             raise InvalidSchema(
-                f"the key of map {each.name} must be an integer, bool or string"
+                f"the key of map {element.name} must be an integer, bool or string"
             )
     unnamed = ast.Option | ast.Import | ast.Package
     names = (
-        each.name for each in members if hasattr(each, "name") and not isinstance(each, unnamed)
+        element.name
+        for element in members
+        if hasattr(element, "name") and not isinstance(element, unnamed)
     )
-    _check_unique(names, "name", place)
+    _check_unique(names, "name", block_name)
     numbers = [
-        each.number
-        for each in members
-        if isinstance(each, ast.Field | ast.MapField | ast.Group)
+        element.number
+        for element in members
+        if isinstance(element, ast.Field | ast.MapField | ast.Group)
     ]
-    _check_unique(numbers, "field number", place)
+    _check_unique(numbers, "field number", block_name)
     if numbers and not 0 < min(numbers) <= max(numbers) <= _FIELD_NUMBER_MAX:
-        raise InvalidSchema(f"the field numbers of {place} must be 1 to {_FIELD_NUMBER_MAX}")
-    for each in members:
-        spend()
-        if isinstance(each, ast.Extension):
-            _check_block(each.elements, f"extend {each.typeName}", is_proto3=is_proto3)
-        elif isinstance(each, ast.Message | ast.Group | ast.Enum | ast.Service):
-            _check_block(each.elements, each.name, is_proto3=is_proto3)
+        raise InvalidSchema(
+            f"the field numbers of {block_name} must be 1 to {_FIELD_NUMBER_MAX}"
+        )
+    for element in members:
+        count_steps()
+        if isinstance(element, ast.Extension):
+            _check_block(element.elements, f"extend {element.typeName}", is_proto3=is_proto3)
+        elif isinstance(element, ast.Message | ast.Group | ast.Enum | ast.Service):
+            _check_block(element.elements, element.name, is_proto3=is_proto3)
 
 
 def _check_label(field: ast.Field | ast.Group, *, is_proto3: bool) -> None:
@@ -181,12 +199,12 @@ def _check_label(field: ast.Field | ast.Group, *, is_proto3: bool) -> None:
         )
 
 
-def _check_unique(values: Iterable[Hashable], kind: str, place: str) -> None:
+def _check_unique(values: Iterable[Hashable], kind: str, block_name: str) -> None:
     seen: set[Hashable] = set()
     for value in values:
-        spend()
+        count_steps()
         if value in seen:
-            raise InvalidSchema(f"{place} has the {kind} {value} twice")
+            raise InvalidSchema(f"{block_name} has the {kind} {value} twice")
         seen.add(value)
 
 
@@ -194,7 +212,7 @@ _ENUM = SCALARS["int32"]
 _TEXT = SCALARS["string"]
 
 
-def changed_encodings(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChange]:
+def find_incompatible_changes(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     return compare_deeply(_Comparison(old, new).compare, TypePair(old, new))
 
@@ -207,14 +225,14 @@ class _Comparison:
     def compare(self, pair: TypePair) -> Comparing:
         """Yield the changes of two files, or of two messages with their path as the context."""
         if pair.context is None:
-            return self._files()
-        return self._messages(pair.one, pair.other, pair.context[:PATH_LENGTH_MAX])
+            return self._compare_files()
+        return self._compare_messages(pair.one, pair.other, pair.context[:PATH_LENGTH_MAX])
 
-    def _files(self) -> Comparing:
+    def _compare_files(self) -> Comparing:
         if self._old.package != self._new.package:
             yield SchemaChange("PACKAGE_CHANGED", "#/")
         for name, before in self._old.own.items():
-            spend(10)
+            count_steps(10)
             after = self._new.own.get(name)
             path = f"#/{name.replace('.', '/')}"
             if before.is_enum:
@@ -222,30 +240,34 @@ class _Comparison:
             if after is None or after.is_enum:
                 yield SchemaChange("MESSAGE_REMOVED", path)
             else:
-                yield from self._messages(before, after, path)
+                yield from self._compare_messages(before, after, path)
 
-    def _messages(self, before: NamedType, after: NamedType, path: str) -> Comparing:
-        yield from _joined(before, after, path)
-        gone = _one_ofs(before.fields.values()) - _one_ofs(after.fields.values())
-        gone -= _one_ofs(
+    def _compare_messages(self, before: NamedType, after: NamedType, path: str) -> Comparing:
+        yield from _find_moves_into_oneof(before, after, path)
+        gone = _oneof_names(before.fields.values()) - _oneof_names(after.fields.values())
+        gone -= _oneof_names(
             before.fields[number] for number in after.fields if number in before.fields
         )
         for number in sorted({**before.fields, **after.fields}):
-            spend(4)
+            count_steps(4)
             former = before.fields.get(number)
             field = after.fields.get(number)
-            place = path if field is None or not field.one_of else f"{path}/{field.one_of}"
+            parent_path = (
+                path if field is None or not field.one_of else f"{path}/{field.one_of}"
+            )
             if former is None:
                 if field is not None and field.label == "required":
-                    yield SchemaChange("REQUIRED_FIELD_ADDED", f"{place}/{number}")
+                    yield SchemaChange("REQUIRED_FIELD_ADDED", f"{parent_path}/{number}")
             elif field is not None:
-                yield from self._fields(former, field, before, after, f"{place}/{number}")
+                yield from self._compare_fields(
+                    former, field, before, after, f"{parent_path}/{number}"
+                )
             elif former.label == "required":
                 yield SchemaChange("REQUIRED_FIELD_REMOVED", f"{path}/{number}")
             elif former.one_of and former.one_of not in gone:
                 yield SchemaChange("ONEOF_FIELD_REMOVED", f"{path}/{former.one_of}/{number}")
 
-    def _fields(
+    def _compare_fields(
         self,
         former: ProtobufField,
         field: ProtobufField,
@@ -262,18 +284,20 @@ class _Comparison:
         for old_name, new_name in pairs:
             old_type = self._old.find(old_name, before.full_name)
             new_type = self._new.find(new_name, after.full_name)
-            old_code = _encoding(old_name, old_type)
-            new_code = _encoding(new_name, new_type)
+            old_code = _wire_encoding(old_name, old_type)
+            new_code = _wire_encoding(new_name, new_type)
             if (old_code is None) != (new_code is None):
                 yield SchemaChange("FIELD_KIND_CHANGED", path)
             elif old_code is None:
-                yield from self._types(old_name, old_type, new_name, new_type, path)
+                yield from self._compare_message_types(
+                    old_name, old_type, new_name, new_type, path
+                )
             elif old_code != new_code:
                 yield SchemaChange("FIELD_SCALAR_KIND_CHANGED", path)
-            elif _other_label(former, field) and old_code != _TEXT:
+            elif _labels_differ(former, field) and old_code != _TEXT:
                 yield SchemaChange("FIELD_NUMERIC_LABEL_CHANGED", path)
 
-    def _types(
+    def _compare_message_types(
         self,
         old_name: str,
         old_type: NamedType | None,
@@ -288,32 +312,34 @@ class _Comparison:
         elif old_type.local_name != new_type.local_name:
             yield SchemaChange("FIELD_NAMED_TYPE_CHANGED", path)
         elif (old_type.file or new_type.file) and (
-            found := (yield TypePair(old_type, new_type, path))
+            changes := (yield TypePair(old_type, new_type, path))
         ):
-            yield from found
+            yield from changes
             yield SchemaChange("FIELD_NAMED_TYPE_CHANGED", path)
 
 
-def _one_ofs(fields: Iterable[ProtobufField]) -> set[str]:
+def _oneof_names(fields: Iterable[ProtobufField]) -> set[str]:
     """Return the groups that the fields belong to."""
     return {field.one_of for field in fields if field.one_of}
 
 
-def _other_label(former: ProtobufField, field: ProtobufField) -> bool:
+def _labels_differ(former: ProtobufField, field: ProtobufField) -> bool:
     """Return True if both fields have a label and the labels differ."""
     if former.key_type or not former.label or not field.label:
         return False
     return former.label != field.label
 
 
-def _encoding(name: str, found: NamedType | None) -> int | None:
+def _wire_encoding(name: str, named_type: NamedType | None) -> int | None:
     """Return the encoding of a scalar or enum; None for a message."""
-    if found is not None:
-        return _ENUM if found.is_enum else None
+    if named_type is not None:
+        return _ENUM if named_type.is_enum else None
     return SCALARS.get(name)
 
 
-def _joined(before: NamedType, after: NamedType, path: str) -> Iterator[SchemaChange]:
+def _find_moves_into_oneof(
+    before: NamedType, after: NamedType, path: str
+) -> Iterator[SchemaChange]:
     """Yield each `oneof` whose fields older data can have at the same time."""
     groups: dict[str, set[object]] = {}
     moved: dict[str, int] = {}

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 from proto_schema_parser import ast
 
-from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.schema_limits import count_steps
 
 T = TypeVar("T")
 _ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
@@ -23,20 +23,22 @@ _SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
 def protobuf_text(file: ast.File) -> str:
     """Return the canonical text of a file."""
     elements = file.file_elements
-    head = [f"syntax = {_quoted(file.syntax)};"] if file.syntax else []
+    head = [f"syntax = {_quote(file.syntax)};"] if file.syntax else []
     if file.edition:
-        head = [f"edition = {_quoted(file.edition)};"]
-    head += [f"package {each.name};" for each in elements if isinstance(each, ast.Package)]
+        head = [f"edition = {_quote(file.edition)};"]
+    head += [
+        f"package {element.name};" for element in elements if isinstance(element, ast.Package)
+    ]
     imports = sorted(
-        (each for each in elements if isinstance(each, ast.Import)),
-        key=lambda each: each.public,
+        (element for element in elements if isinstance(element, ast.Import)),
+        key=lambda element: element.public,
     )
     sections = [
-        [f"import {_modifier(each)}{_quoted(each.name)};" for each in imports],
-        _options(elements),
-        _types(elements),
-        _all(ast.Extension, _extension, elements),
-        _all(ast.Service, _service, elements),
+        [f"import {_import_modifier(element)}{_quote(element.name)};" for element in imports],
+        _format_options(elements),
+        _format_types(elements),
+        _format_all(ast.Extension, _format_extension, elements),
+        _format_all(ast.Service, _format_service, elements),
     ]
     lines = head
     for section in sections:
@@ -44,179 +46,201 @@ def protobuf_text(file: ast.File) -> str:
     return "\n".join([*lines, ""])
 
 
-def _modifier(found: ast.Import) -> str:
-    return "public " if found.public else "weak " if found.weak else ""
+def _import_modifier(statement: ast.Import) -> str:
+    return "public " if statement.public else "weak " if statement.weak else ""
 
 
-def _types(elements: Sequence[Any]) -> list[str]:
-    return _all(ast.Message, _message, elements) + _all(ast.Enum, _enum, elements)
+def _format_types(elements: Sequence[Any]) -> list[str]:
+    return _format_all(ast.Message, _format_message, elements) + _format_all(
+        ast.Enum, _format_enum, elements
+    )
 
 
-def _all(kind: type[T], write: Callable[[T], list[str]], elements: Sequence[Any]) -> list[str]:
+def _format_all(
+    kind: type[T], write: Callable[[T], list[str]], elements: Sequence[Any]
+) -> list[str]:
     """Return the lines of all declarations of one kind."""
-    return _lines(write(each) for each in elements if isinstance(each, kind))
+    return _flatten_blocks(write(element) for element in elements if isinstance(element, kind))
 
 
-def _lines(blocks: Iterable[list[str]]) -> list[str]:
+def _flatten_blocks(blocks: Iterable[list[str]]) -> list[str]:
     return [line for block in blocks for line in block]
 
 
-def _block(head: str, *sections: Sequence[str]) -> list[str]:
+def _format_block(head: str, *sections: Sequence[str]) -> list[str]:
     """Return the lines of a definition; an empty line separates its sections."""
     inner: list[str] = []
     for section in sections:
         if section:
             inner += [""] if inner else []
-            inner += _indented(section)
+            inner += _indent(section)
     return [f"{head} {{", *inner, "}"] if inner else [f"{head} {{}}"]
 
 
-def _indented(lines: Sequence[str]) -> list[str]:
-    spend(2 + len(lines) // 8)
+def _indent(lines: Sequence[str]) -> list[str]:
+    count_steps(2 + len(lines) // 8)
     return [f"  {line}" for line in lines]
 
 
-def _message(found: ast.Message) -> list[str]:
+def _format_message(message: ast.Message) -> list[str]:
     # A message can have very many fields, so only one pass goes over them.
-    elements = [each for each in found.elements if not isinstance(each, ast.Field)]
-    return _block(
-        f"message {found.name}",
-        _all(ast.Reserved, _reserved, elements),
-        _options(elements),
-        _fields(found.elements),
-        _all(ast.OneOf, _one_of, elements),
-        _groups(elements),
-        _all(ast.ExtensionRange, _extension_range, elements),
-        _all(ast.Extension, _extension, elements),
-        _types(elements),
+    elements = [element for element in message.elements if not isinstance(element, ast.Field)]
+    return _format_block(
+        f"message {message.name}",
+        _format_all(ast.Reserved, _format_reserved, elements),
+        _format_options(elements),
+        _format_fields(message.elements),
+        _format_all(ast.OneOf, _format_one_of, elements),
+        _format_groups(elements),
+        _format_all(ast.ExtensionRange, _format_extension_range, elements),
+        _format_all(ast.Extension, _format_extension, elements),
+        _format_types(elements),
     )
 
 
-def _one_of(found: ast.OneOf) -> list[str]:
-    inner = found.elements
-    return _block(f"oneof {found.name}", _options(inner), _fields(inner), _groups(inner))
-
-
-def _extension_range(found: ast.ExtensionRange) -> list[str]:
-    return _statement(f"extensions {', '.join(found.ranges)}", found.options)
-
-
-def _enum(found: ast.Enum) -> list[str]:
-    reserved = _all(ast.EnumReserved, _reserved, found.elements)
-    values = _all(ast.EnumValue, _enum_value, found.elements)
-    return _block(f"enum {found.name}", [*reserved, *_options(found.elements), *values])
-
-
-def _enum_value(found: ast.EnumValue) -> list[str]:
-    return _statement(f"{found.name} = {found.number}", found.options)
-
-
-def _groups(elements: Sequence[Any]) -> list[str]:
-    return _all(ast.Group, _group, elements)
-
-
-def _group(found: ast.Group) -> list[str]:
-    label = f"{found.cardinality.value.lower()} " if found.cardinality else ""
-    return _block(
-        f"{label}group {found.name} = {found.number}",
-        _fields(found.elements),
-        _groups(found.elements),
+def _format_one_of(one_of: ast.OneOf) -> list[str]:
+    inner = one_of.elements
+    return _format_block(
+        f"oneof {one_of.name}",
+        _format_options(inner),
+        _format_fields(inner),
+        _format_groups(inner),
     )
 
 
-def _extension(found: ast.Extension) -> list[str]:
-    return _block(f"extend {found.typeName}", _fields(found.elements), _groups(found.elements))
+def _format_extension_range(statement: ast.ExtensionRange) -> list[str]:
+    return _format_statement(f"extensions {', '.join(statement.ranges)}", statement.options)
 
 
-def _service(found: ast.Service) -> list[str]:
-    methods = _all(ast.Method, _method, found.elements)
-    return _block(f"service {found.name}", _options(found.elements), methods)
+def _format_enum(enum: ast.Enum) -> list[str]:
+    reserved = _format_all(ast.EnumReserved, _format_reserved, enum.elements)
+    values = _format_all(ast.EnumValue, _format_enum_value, enum.elements)
+    return _format_block(
+        f"enum {enum.name}", [*reserved, *_format_options(enum.elements), *values]
+    )
 
 
-def _method(found: ast.Method) -> list[str]:
+def _format_enum_value(value: ast.EnumValue) -> list[str]:
+    return _format_statement(f"{value.name} = {value.number}", value.options)
+
+
+def _format_groups(elements: Sequence[Any]) -> list[str]:
+    return _format_all(ast.Group, _format_group, elements)
+
+
+def _format_group(group: ast.Group) -> list[str]:
+    label = f"{group.cardinality.value.lower()} " if group.cardinality else ""
+    return _format_block(
+        f"{label}group {group.name} = {group.number}",
+        _format_fields(group.elements),
+        _format_groups(group.elements),
+    )
+
+
+def _format_extension(extension: ast.Extension) -> list[str]:
+    return _format_block(
+        f"extend {extension.typeName}",
+        _format_fields(extension.elements),
+        _format_groups(extension.elements),
+    )
+
+
+def _format_service(service: ast.Service) -> list[str]:
+    methods = _format_all(ast.Method, _format_method, service.elements)
+    return _format_block(f"service {service.name}", _format_options(service.elements), methods)
+
+
+def _format_method(method: ast.Method) -> list[str]:
     taken, returned = (
-        f"({'stream ' if each.stream else ''}{each.type})"
-        for each in (found.input_type, found.output_type)
+        f"({'stream ' if message_type.stream else ''}{message_type.type})"
+        for message_type in (method.input_type, method.output_type)
     )
-    head = f"rpc {found.name} {taken} returns {returned}"
-    options = _options(found.elements)
-    return [f"{head} {{", *_indented(options), "};"] if options else [f"{head};"]
+    head = f"rpc {method.name} {taken} returns {returned}"
+    options = _format_options(method.elements)
+    return [f"{head} {{", *_indent(options), "};"] if options else [f"{head};"]
 
 
-def _fields(elements: Sequence[Any]) -> list[str]:
+def _format_fields(elements: Sequence[Any]) -> list[str]:
     lines = []
-    for each in elements:
-        if isinstance(each, ast.MapField):
-            kind = f"map<{each.key_type}, {each.value_type}>"
-        elif isinstance(each, ast.Field):
-            label = f"{each.cardinality.value.lower()} " if each.cardinality else ""
-            kind = f"{label}{each.type}"
+    for element in elements:
+        if isinstance(element, ast.MapField):
+            kind = f"map<{element.key_type}, {element.value_type}>"
+        elif isinstance(element, ast.Field):
+            label = f"{element.cardinality.value.lower()} " if element.cardinality else ""
+            kind = f"{label}{element.type}"
         else:
             continue
-        lines += _statement(f"{kind} {each.name} = {each.number}", each.options)
+        lines += _format_statement(f"{kind} {element.name} = {element.number}", element.options)
     return lines
 
 
-def _reserved(found: ast.Reserved | ast.EnumReserved) -> list[str]:
-    return [f"reserved {', '.join([*found.ranges, *map(_quoted, found.names)])};"]
+def _format_reserved(statement: ast.Reserved | ast.EnumReserved) -> list[str]:
+    return [f"reserved {', '.join([*statement.ranges, *map(_quote, statement.names)])};"]
 
 
-def _options(elements: Sequence[Any]) -> list[str]:
-    return _all(ast.Option, lambda each: _framed("option ", _option(each), ";"), elements)
+def _format_options(elements: Sequence[Any]) -> list[str]:
+    return _format_all(
+        ast.Option,
+        lambda option: _add_prefix_and_suffix("option ", _format_option(option), ";"),
+        elements,
+    )
 
 
-def _option(found: ast.Option) -> list[str]:
-    value: Any = found.value
+def _format_option(option: ast.Option) -> list[str]:
+    value: Any = option.value
     if isinstance(value, list) and len(value) == 1:
-        return _framed(f"{found.name} = [", _value(value[0]), "]")
-    return _framed(f"{found.name} = ", _value(value), "")
+        return _add_prefix_and_suffix(f"{option.name} = [", _format_value(value[0]), "]")
+    return _add_prefix_and_suffix(f"{option.name} = ", _format_value(value), "")
 
 
-def _statement(head: str, options: Sequence[ast.Option]) -> list[str]:
+def _format_statement(head: str, options: Sequence[ast.Option]) -> list[str]:
     """Return the lines of a field, an enum value or a range, with its options in brackets."""
-    spend(2)
-    listed = [_option(each) for each in options]
+    count_steps(2)
+    listed = [_format_option(option) for option in options]
     if len(listed) < 2:
-        return _framed(f"{head} [", listed[0], "];") if listed else [f"{head};"]
-    return [f"{head} [", *_listed(listed), "];"]
+        return _add_prefix_and_suffix(f"{head} [", listed[0], "];") if listed else [f"{head};"]
+    return [f"{head} [", *_format_comma_separated(listed), "];"]
 
 
-def _framed(before: str, lines: list[str], after: str) -> list[str]:
-    spend()
+def _add_prefix_and_suffix(before: str, lines: list[str], after: str) -> list[str]:
+    count_steps()
     lines[0] = before + lines[0]
     lines[-1] += after
     return lines
 
 
-def _listed(entries: list[list[str]]) -> list[str]:
+def _format_comma_separated(entries: list[list[str]]) -> list[str]:
     """Return the indented lines of entries, with commas between the entries."""
     for entry in entries[:-1]:
         entry[-1] += ","
-    return _indented(_lines(entries))
+    return _indent(_flatten_blocks(entries))
 
 
 def option_value_text(value: Any) -> str:
     """Return the value of an option in Protobuf's text format."""
-    return "\n".join(_value(value))
+    return "\n".join(_format_value(value))
 
 
-def _value(value: Any) -> list[str]:
-    spend(2)
+def _format_value(value: Any) -> list[str]:
+    count_steps(2)
     if isinstance(value, ast.Identifier):
         return [value.name]
     if isinstance(value, ast.MessageLiteral):
         fields: list[Any] = value.elements
-        entries = [_framed(f"{each.name}: ", _value(each.value), "") for each in fields]
-        return ["{", *_listed(entries), "}"]
+        entries = [
+            _add_prefix_and_suffix(f"{field.name}: ", _format_value(field.value), "")
+            for field in fields
+        ]
+        return ["{", *_format_comma_separated(entries), "}"]
     if isinstance(value, list):
-        return ["[", *_listed([_value(each) for each in value]), "]"]
-    return [_quoted(value)]
+        return ["[", *_format_comma_separated([_format_value(item) for item in value]), "]"]
+    return [_quote(value)]
 
 
-def _quoted(text: str) -> str:
+def _quote(text: str) -> str:
     return f'"{_SPECIAL.sub(_escape, text)}"'
 
 
-def _escape(found: re.Match[str]) -> str:
-    spend()
-    return "\\" + (_ESCAPES.get(found[0]) or f"{ord(found[0]) & 0xFF:03o}")
+def _escape(match: re.Match[str]) -> str:
+    count_steps()
+    return "\\" + (_ESCAPES.get(match[0]) or f"{ord(match[0]) & 0xFF:03o}")

@@ -10,7 +10,7 @@ from typing import Any
 from msgspec import Struct
 from proto_schema_parser import ast
 
-from minikafka.schema_registry.schema_limits import spend
+from minikafka.schema_registry.schema_limits import count_steps
 
 SCALARS: Mapping[str, int] = {
     **dict.fromkeys(("int32", "int64", "uint32", "uint64", "bool"), 0),
@@ -24,10 +24,10 @@ SCALARS: Mapping[str, int] = {
 """The scalar types; those with the same number have the same encoding."""
 
 # The files that need no reference, with their messages and enums.
-_OF_PROTOBUF = (
+_GOOGLE_PROTOBUF_FILES = (
     "any api descriptor duration empty field_mask source_context struct timestamp type wrappers"
 )
-_OF_OTHERS: Mapping[str, tuple[str, ...]] = {
+_OTHER_BUILT_IN_FILES: Mapping[str, tuple[str, ...]] = {
     "confluent/meta.proto": ("Meta", "Rule"),
     "confluent/type/decimal.proto": ("Decimal",),
     "confluent/type/variant.proto": ("Variant",),
@@ -48,7 +48,7 @@ _OF_OTHERS: Mapping[str, tuple[str, ...]] = {
     "google/type/quaternion.proto": ("Quaternion",),
     "google/type/timeofday.proto": ("TimeOfDay",),
 }
-_ENUMS_OF_OTHERS = ("CalendarPeriod", "DayOfWeek", "Month")
+_OTHER_BUILT_IN_ENUMS = ("CalendarPeriod", "DayOfWeek", "Month")
 _META_OPTIONS = ("file", "message", "field", "enum", "enum_value")
 
 
@@ -96,121 +96,127 @@ class ProtobufTypes:
     """
 
     def __init__(self, file: ast.File, imported: Mapping[str, ast.File]) -> None:
-        self._all = dict(_shipped())
-        self._extensions = {f"confluent.{each}_meta": False for each in _META_OPTIONS}
+        self._all = dict(_built_in_types())
+        self._extensions = {f"confluent.{kind}_meta": False for kind in _META_OPTIONS}
         self.package = package_of(file)
-        for name, each in (*imported.items(), ("", file)):
-            types = list(_types(each, name))
-            self._all |= {found.full_name: found for found in types}
-            self._extensions.update(_extensions(each.file_elements, package_of(each)))
-        self.own = {found.local_name: found for found in types}
+        for name, source in (*imported.items(), ("", file)):
+            types = list(_types_in_file(source, name))
+            self._all |= {named_type.full_name: named_type for named_type in types}
+            self._extensions.update(_extension_fields(source.file_elements, package_of(source)))
+        self.own = {named_type.local_name: named_type for named_type in types}
 
     def find(self, name: str, scope: str) -> NamedType | None:
         """Return the type that a name means inside a message; None for a scalar or unknown type."""
         if name in SCALARS:
             return None
-        return self._all.get(_resolved(name, scope, self._all))
+        return self._all.get(_resolve_name(name, scope, self._all))
 
     def find_extension(self, name: str, scope: str) -> tuple[str, bool] | None:
         """Return the full name of a custom option and whether it is repeated, or None."""
-        found = _resolved(name, scope, self._extensions)
-        return (found, self._extensions[found]) if found else None
+        full_name = _resolve_name(name, scope, self._extensions)
+        return (full_name, self._extensions[full_name]) if full_name else None
 
 
-def _resolved(name: str, scope: str, known: Mapping[str, object]) -> str:
+def _resolve_name(name: str, scope: str, known: Mapping[str, object]) -> str:
     """Return the full name in the innermost scope that has the name, or ""."""
     if name.startswith("."):
         name = name[1:]
         scope = ""
     while True:
         full_name = f"{scope}.{name}" if scope else name
-        spend(1 + len(full_name) // 100)
+        count_steps(1 + len(full_name) // 100)
         if full_name in known or not scope:
             return full_name if full_name in known else ""
         scope = scope.rpartition(".")[0]
 
 
-def is_shipped(file_name: str) -> bool:
+def is_built_in_file(file_name: str) -> bool:
     """Return True if every registry has the file, so that an import needs no reference."""
-    return any(each.file == file_name for each in _shipped().values())
+    return any(named_type.file == file_name for named_type in _built_in_types().values())
 
 
 @cache
-def _shipped() -> Mapping[str, NamedType]:
-    found = [
+def _built_in_types() -> Mapping[str, NamedType]:
+    named_types = [
         NamedType(
             f"{file.rpartition('/')[0].replace('/', '.')}.{name}",
             name,
             file,
-            is_enum=name in _ENUMS_OF_OTHERS,
+            is_enum=name in _OTHER_BUILT_IN_ENUMS,
         )
-        for file, names in _OF_OTHERS.items()
+        for file, names in _OTHER_BUILT_IN_FILES.items()
         for name in names
     ]
-    for module in _OF_PROTOBUF.split():
+    for module in _GOOGLE_PROTOBUF_FILES.split():
         file = import_module(f"google.protobuf.{module}_pb2").DESCRIPTOR
         types = [*file.message_types_by_name.values(), *file.enum_types_by_name.values()]
-        for each in types:
-            is_enum = not hasattr(each, "nested_types")
-            types += () if is_enum else (*each.nested_types, *each.enum_types)
-            local_name = each.full_name.removeprefix("google.protobuf.")
-            found.append(NamedType(each.full_name, local_name, file.name, is_enum))
-    return {each.full_name: each for each in found}
+        for descriptor in types:
+            is_enum = not hasattr(descriptor, "nested_types")
+            types += () if is_enum else (*descriptor.nested_types, *descriptor.enum_types)
+            local_name = descriptor.full_name.removeprefix("google.protobuf.")
+            named_types.append(NamedType(descriptor.full_name, local_name, file.name, is_enum))
+    return {named_type.full_name: named_type for named_type in named_types}
 
 
 def package_of(file: ast.File) -> str:
     """Return the package of a file, or ""."""
-    return next((each.name for each in file.file_elements if isinstance(each, ast.Package)), "")
+    return next(
+        (element.name for element in file.file_elements if isinstance(element, ast.Package)), ""
+    )
 
 
-def _extensions(elements: list[Any], scope: str) -> Iterator[tuple[str, bool]]:
+def _extension_fields(elements: list[Any], scope: str) -> Iterator[tuple[str, bool]]:
     """Yield the full name of each field in an `extend`, and whether it is repeated."""
     prefix = f"{scope}." if scope else ""
-    for each in elements:
-        spend()
-        if isinstance(each, ast.Message):
-            yield from _extensions(each.elements, prefix + each.name)
-        elif isinstance(each, ast.Extension):
-            for field in _fields(each.elements, ""):
-                spend(len(prefix) // 10)
+    for element in elements:
+        count_steps()
+        if isinstance(element, ast.Message):
+            yield from _extension_fields(element.elements, prefix + element.name)
+        elif isinstance(element, ast.Extension):
+            for field in _declared_fields(element.elements, ""):
+                count_steps(len(prefix) // 10)
                 yield prefix + field.name, field.label == "repeated"
 
 
-def _types(file: ast.File, file_name: str) -> Iterator[NamedType]:
+def _types_in_file(file: ast.File, file_name: str) -> Iterator[NamedType]:
     package = package_of(file)
     for element in file.file_elements:
-        yield from _nested(element, package, "", file_name)
+        yield from _walk_types(element, package, "", file_name)
 
 
-def _nested(element: Any, package: str, outer: str, file: str) -> Iterator[NamedType]:
+def _walk_types(element: Any, package: str, outer: str, file: str) -> Iterator[NamedType]:
     """Yield a type and all types inside it."""
     if isinstance(element, ast.OneOf):
         for member in element.elements:
-            yield from _nested(member, package, outer, file)
+            yield from _walk_types(member, package, outer, file)
     if not isinstance(element, ast.Message | ast.Enum | ast.Group):
         return
     name = f"{outer}.{element.name}" if outer else element.name
     full_name = f"{package}.{name}" if package else name
-    spend(3 + len(full_name) // 10)
+    count_steps(3 + len(full_name) // 10)
     if isinstance(element, ast.Enum):
         yield NamedType(full_name, name, file, is_enum=True)
         return
-    fields = {field.number: field for field in _fields(element.elements, "")}
+    fields = {field.number: field for field in _declared_fields(element.elements, "")}
     yield NamedType(full_name, name, file, is_enum=False, fields=fields)
     for inner in element.elements:
-        yield from _nested(inner, package, name, file)
+        yield from _walk_types(inner, package, name, file)
 
 
-def _fields(elements: list[Any], one_of: str) -> Iterator[ProtobufField]:
-    for each in elements:
-        spend(2)
-        if isinstance(each, ast.OneOf):
-            yield from _fields(each.elements, each.name)
-        elif isinstance(each, ast.MapField):
+def _declared_fields(elements: list[Any], one_of: str) -> Iterator[ProtobufField]:
+    for element in elements:
+        count_steps(2)
+        if isinstance(element, ast.OneOf):
+            yield from _declared_fields(element.elements, element.name)
+        elif isinstance(element, ast.MapField):
             yield ProtobufField(
-                each.number, each.name, each.value_type, "repeated", key_type=each.key_type
+                element.number,
+                element.name,
+                element.value_type,
+                "repeated",
+                key_type=element.key_type,
             )
-        elif isinstance(each, ast.Field | ast.Group):
-            label = each.cardinality.value.lower() if each.cardinality else ""
-            kind = each.name if isinstance(each, ast.Group) else each.type
-            yield ProtobufField(each.number, each.name, kind, label, one_of)
+        elif isinstance(element, ast.Field | ast.Group):
+            label = element.cardinality.value.lower() if element.cardinality else ""
+            kind = element.name if isinstance(element, ast.Group) else element.type
+            yield ProtobufField(element.number, element.name, kind, label, one_of)

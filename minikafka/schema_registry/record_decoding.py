@@ -18,8 +18,8 @@ from uuid import UUID
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import spend
-from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, library
+from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, import_optional
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.avro_types import AvroType
@@ -71,7 +71,7 @@ def decoder_of(schema: WholeSchema) -> Decoder:
     def decode(raw: bytes) -> str:
         data = _Data(raw)
         try:
-            spend(5 + len(raw) // 100)
+            count_steps(5 + len(raw) // 100)
             value = read(data)
             if data.read(1):
                 raise ValueError("it has bytes after its end")
@@ -85,77 +85,77 @@ def decoder_of(schema: WholeSchema) -> Decoder:
 
 def _reader_of(schema: WholeSchema) -> Callable[[_Data], Any]:
     if schema.schema_type == "JSON":
-        return lambda data: json.loads(data.read(), parse_float=_exact)
+        return lambda data: json.loads(data.read(), parse_float=_keep_number_text)
     if schema.schema_type == "PROTOBUF":
         return _protobuf_reader(schema)
     root = schema.avro_type()
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
-        return lambda data: _bytes_value(root, data.read())
-    return lambda data: _avro_value(root, data)
+        return lambda data: _decode_bytes_or_decimal(root, data.read())
+    return lambda data: _read_avro_value(root, data)
 
 
-def _exact(number: str) -> msgspec.Raw:
+def _keep_number_text(number: str) -> msgspec.Raw:
     return msgspec.Raw(number.encode())
 
 
 class _Data(BytesIO):
     """Encoded data; each method raises ValueError if the data does not fit."""
 
-    def take(self, size: int) -> bytes:
+    def read_exactly(self, size: int) -> bytes:
         """Read some bytes."""
-        if not 0 <= size < 2**31 or len(found := self.read(size)) < size:
+        if not 0 <= size < 2**31 or len(data := self.read(size)) < size:
             raise ValueError("it ends too early for its schema")
-        return found
+        return data
 
-    def number(self) -> int:
+    def read_varint(self) -> int:
         """Read a zigzag varint."""
         value = 0
         for shift in range(0, 70, 7):
-            (byte,) = self.take(1)
+            (byte,) = self.read_exactly(1)
             value |= (byte & 127) << shift
             if byte < 128:
                 return (value >> 1) ^ -(value & 1)
         raise ValueError("it has a number of more than 64 bits")
 
-    def one_of(self, choices: Sequence[Any]) -> Any:
+    def read_choice(self, choices: Sequence[Any]) -> Any:
         """Read an index, and return its choice."""
-        if not 0 <= (index := self.number()) < len(choices):
+        if not 0 <= (index := self.read_varint()) < len(choices):
             raise ValueError(
                 f"it has the index {index}, and its schema has {len(choices)} choices"
             )
         return choices[index]
 
 
-def _avro_value(kind: AvroType, data: _Data) -> Any:
+def _read_avro_value(kind: AvroType, data: _Data) -> Any:
     """Read a value. fastavro could neither count its work nor limit its recursion."""
-    spend(2)
+    count_steps(2)
     if kind.kind in ("record", "error"):
-        return {field.name: _avro_value(field.type, data) for field in kind.fields}
+        return {field.name: _read_avro_value(field.type, data) for field in kind.fields}
     if kind.kind == "union":
-        return _avro_value(data.one_of(kind.parts), data)
+        return _read_avro_value(data.read_choice(kind.parts), data)
     if kind.kind not in ("array", "map"):
         return _AVRO_SCALARS[kind.kind](kind, data)
     entries = []
-    while count := data.number():
+    while count := data.read_varint():
         if count < 0:
-            data.number()  # the size of the block
+            data.read_varint()  # the size of the block
         for _ in range(abs(count)):
-            key = data.take(data.number()).decode() if kind.kind == "map" else None
-            entries.append((key, _avro_value(kind.parts[0], data)))
+            key = data.read_exactly(data.read_varint()).decode() if kind.kind == "map" else None
+            entries.append((key, _read_avro_value(kind.parts[0], data)))
     return dict(entries) if kind.kind == "map" else [value for _, value in entries]
 
 
-def _float(code: str, raw: bytes) -> float | str:
+def _decode_float(code: str, raw: bytes) -> float | str:
     (value,) = unpack(code, raw)
     if not math.isfinite(value):
         return json.dumps(value)
     if code == "<f" and abs(value) < 1e38:  # 0.1, not 0.10000000149011612
         forms = (float(f"{value:.{digits}g}") for digits in range(6, 10))
-        return next(each for each in forms if pack(code, each) == raw)
+        return next(form for form in forms if pack(code, form) == raw)
     return float(value)
 
 
-def _bytes_value(kind: AvroType, raw: bytes) -> Decimal | str:
+def _decode_bytes_or_decimal(kind: AvroType, raw: bytes) -> Decimal | str:
     """Return a decimal as a number; other bytes are characters of Latin-1, as in Avro's JSON."""
     scale = decimal_scale(kind)
     if scale is None:
@@ -165,35 +165,39 @@ def _bytes_value(kind: AvroType, raw: bytes) -> Decimal | str:
 
 _AVRO_SCALARS: dict[str, Callable[[AvroType, _Data], Any]] = {
     "null": lambda _, __: None,
-    "boolean": lambda _, data: data.take(1) != b"\0",
-    "int": lambda _, data: data.number(),
-    "long": lambda _, data: data.number(),
-    "float": lambda _, data: _float("<f", data.take(4)),
-    "double": lambda _, data: _float("<d", data.take(8)),
-    "bytes": lambda kind, data: _bytes_value(kind, data.take(data.number())),
-    "string": lambda _, data: data.take(data.number()).decode(),
-    "fixed": lambda kind, data: _bytes_value(kind, data.take(kind.size)),
-    "enum": lambda kind, data: data.one_of(kind.symbols),
+    "boolean": lambda _, data: data.read_exactly(1) != b"\0",
+    "int": lambda _, data: data.read_varint(),
+    "long": lambda _, data: data.read_varint(),
+    "float": lambda _, data: _decode_float("<f", data.read_exactly(4)),
+    "double": lambda _, data: _decode_float("<d", data.read_exactly(8)),
+    "bytes": lambda kind, data: _decode_bytes_or_decimal(
+        kind, data.read_exactly(data.read_varint())
+    ),
+    "string": lambda _, data: data.read_exactly(data.read_varint()).decode(),
+    "fixed": lambda kind, data: _decode_bytes_or_decimal(kind, data.read_exactly(kind.size)),
+    "enum": lambda kind, data: data.read_choice(kind.symbols),
 }
 
 
 def _protobuf_reader(schema: WholeSchema) -> Callable[[_Data], Any]:
     root, pool = schema.protobuf_file()
-    class_of = library("google.protobuf.message_factory").GetMessageClass
-    json_format = library("google.protobuf.json_format")
-    errors = (library("google.protobuf.message").Error, json_format.Error, TypeError)
+    class_of = import_optional("google.protobuf.message_factory").GetMessageClass
+    json_format = import_optional("google.protobuf.json_format")
+    errors = (import_optional("google.protobuf.message").Error, json_format.Error, TypeError)
 
     def decode(data: _Data) -> Any:
-        spend(30)
+        count_steps(30)
         # The data begins with the path of its message in the file; 0 is the first message.
-        length = data.number()
-        found = (
-            data.one_of(root.message_type) if length else _Data(b"\0").one_of(root.message_type)
+        length = data.read_varint()
+        descriptor = (
+            data.read_choice(root.message_type)
+            if length
+            else _Data(b"\0").read_choice(root.message_type)
         )
-        name = f"{root.package}.{found.name}".lstrip(".")
+        name = f"{root.package}.{descriptor.name}".lstrip(".")
         for _ in range(length - 1):
-            found = data.one_of(found.nested_type)
-            name += f".{found.name}"
+            descriptor = data.read_choice(descriptor.nested_type)
+            name += f".{descriptor.name}"
         try:
             value = class_of(pool.FindMessageTypeByName(name)).FromString(data.read())
             return json_format.MessageToDict(

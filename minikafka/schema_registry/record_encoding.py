@@ -22,8 +22,8 @@ import msgspec
 from minikafka.schema_registry.avro_types import AvroType
 from minikafka.schema_registry.json_validation import json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import counting_steps, spend
-from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, library
+from minikafka.schema_registry.schema_limits import count_steps, counting_steps
+from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, import_optional
 
 Encoder: TypeAlias = Callable[[str | bytes], bytes]
 """Returns the id of the schema and the data for a JSON text; raises `NoJson` or `Misfit`."""
@@ -64,7 +64,7 @@ def encoder_of(
         if schema.schema_type == "PROTOBUF":
             write = _protobuf_writer(schema, message)
         elif schema.schema_type == "JSON":
-            write = partial(_json, json_validator(schema, is_bounded=is_bounded))
+            write = partial(_encode_json, json_validator(schema, is_bounded=is_bounded))
         else:
             write = _avro_writer(schema)
     except InvalidSchema as error:
@@ -90,7 +90,7 @@ def encoder_of(
     return encode
 
 
-def _number(value: int) -> bytes:
+def _encode_varint(value: int) -> bytes:
     """Return a zigzag varint."""
     rest = (value << 1) ^ (value >> 63)
     data = bytearray()
@@ -100,8 +100,8 @@ def _number(value: int) -> bytes:
     return bytes(data) + bytes([rest])
 
 
-def _sized(data: bytes) -> bytes:
-    return _number(len(data)) + data
+def _prefix_with_length(data: bytes) -> bytes:
+    return _encode_varint(len(data)) + data
 
 
 # --- Avro --------------------------------------------------------------------------------------
@@ -110,40 +110,42 @@ def _sized(data: bytes) -> bytes:
 def _avro_writer(schema: WholeSchema) -> Callable[[Any], bytes]:
     root = schema.avro_type()
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
-        return lambda value: _avro_bytes(root, value, "$")
-    return lambda value: _avro(root, value, "$")
+        return lambda value: _encode_avro_bytes(root, value, "$")
+    return lambda value: _encode_avro(root, value, "$")
 
 
-def _misfit(kind: AvroType, value: Any, path: str, wanted: str = "") -> Misfit:
+def _type_mismatch_error(kind: AvroType, value: Any, path: str, wanted: str = "") -> Misfit:
     shown = json.dumps(value, ensure_ascii=False, default=float)
     return Misfit(f"{path} must be {wanted or f'of type {kind.kind}'}, not {shown:.60}")
 
 
-def _avro(kind: AvroType, value: Any, path: str) -> bytes:
-    spend(3)
+def _encode_avro(kind: AvroType, value: Any, path: str) -> bytes:
+    count_steps(3)
     match kind.kind, value:
         case "union", _:
-            return _avro_union(kind, value, path)
+            return _encode_avro_union(kind, value, path)
         case "record" | "error", dict():
-            return _avro_record(kind, value, path)
+            return _encode_avro_record(kind, value, path)
         case "array", list():
             items = [
-                _avro(kind.parts[0], each, f"{path}[{at}]") for at, each in enumerate(value)
+                _encode_avro(kind.parts[0], item, f"{path}[{at}]")
+                for at, item in enumerate(value)
             ]
         case "map", dict():
             items = [
-                _sized(name.encode()) + _avro(kind.parts[0], each, f"{path}.{name}")
-                for name, each in value.items()
+                _prefix_with_length(name.encode())
+                + _encode_avro(kind.parts[0], item, f"{path}.{name}")
+                for name, item in value.items()
             ]
         case "bytes" | "fixed", _:
-            data = _avro_bytes(kind, value, path)
-            return data if kind.kind == "fixed" else _sized(data)
+            data = _encode_avro_bytes(kind, value, path)
+            return data if kind.kind == "fixed" else _prefix_with_length(data)
         case _:
-            return _avro_scalar(kind, value, path)
-    return (_number(len(items)) if items else b"") + b"".join(items) + b"\0"
+            return _encode_avro_scalar(kind, value, path)
+    return (_encode_varint(len(items)) if items else b"") + b"".join(items) + b"\0"
 
 
-def _avro_record(kind: AvroType, value: dict[str, Any], path: str) -> bytes:
+def _encode_avro_record(kind: AvroType, value: dict[str, Any], path: str) -> bytes:
     names = dict.fromkeys(field.name for field in kind.fields)
     for name in value:
         if name not in names:
@@ -152,34 +154,36 @@ def _avro_record(kind: AvroType, value: dict[str, Any], path: str) -> bytes:
     for field in kind.fields:
         if (given := value.get(field.name, field.default)) is msgspec.UNSET:
             raise Misfit(f"{path}.{field.name} is missing, and has no default")
-        parts.append(_avro(field.type, given, f"{path}.{field.name}"))
+        parts.append(_encode_avro(field.type, given, f"{path}.{field.name}"))
     return b"".join(parts)
 
 
-def _avro_union(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro_union(kind: AvroType, value: Any, path: str) -> bytes:
     # A text fits bytes and a number fits float, but another branch would lose less.
     branches = sorted(
-        enumerate(kind.parts), key=lambda each: each[1].kind in ("bytes", "float")
+        enumerate(kind.parts), key=lambda entry: entry[1].kind in ("bytes", "float")
     )
     tries = [(index, branch, value) for index, branch in branches]
     if isinstance(value, dict) and len(value) == 1:
         ((name, inner),) = value.items()
         tries += [
-            (at, each, inner) for at, each in branches if name == (each.name or each.kind)
+            (at, branch, inner)
+            for at, branch in branches
+            if name == (branch.name or branch.kind)
         ]
     errors = []
     for index, branch, given in tries:
         try:
-            return _number(index) + _avro(branch, given, path)
+            return _encode_varint(index) + _encode_avro(branch, given, path)
         except Misfit as error:
             errors += [] if branch.kind == "null" else [error]
     if len(errors) == 1 or len(tries) > len(branches) > 1:
         raise errors[-1]
-    names = " or ".join(each.name or each.kind for each in kind.parts)
-    raise _misfit(kind, value, path, f"of type {names}")
+    names = " or ".join(branch.name or branch.kind for branch in kind.parts)
+    raise _type_mismatch_error(kind, value, path, f"of type {names}")
 
 
-def _avro_scalar(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro_scalar(kind: AvroType, value: Any, path: str) -> bytes:
     if kind.properties.get("logicalType") == "date" and isinstance(value, str):
         with suppress(ValueError):
             value = (date.fromisoformat(value) - date(1970, 1, 1)).days
@@ -191,24 +195,26 @@ def _avro_scalar(kind: AvroType, value: Any, path: str) -> bytes:
         case _, bool():
             pass
         case "int" | "long", int() if value >> (_BITS[kind.kind] - 1) in (0, -1):
-            return _number(value)
+            return _encode_varint(value)
         case "float" | "double", _ if _is_number(value) or value in _NOT_FINITE:
             with suppress(OverflowError):
                 return pack("<f" if kind.kind == "float" else "<d", float(value))
         case "string", str():
-            return _sized(value.encode())
+            return _prefix_with_length(value.encode())
         case "enum", _:
             if value not in kind.symbols:
-                raise _misfit(kind, value, path, f"one of {', '.join(kind.symbols)}")
-            return _number(kind.symbols.index(value))
-    raise _misfit(kind, value, path)
+                raise _type_mismatch_error(
+                    kind, value, path, f"one of {', '.join(kind.symbols)}"
+                )
+            return _encode_varint(kind.symbols.index(value))
+    raise _type_mismatch_error(kind, value, path)
 
 
 def _is_number(value: Any) -> bool:
     return isinstance(value, int | float | Decimal) and not isinstance(value, bool)
 
 
-def _avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
     """Return the bytes of a text in Latin-1, as in Avro's own JSON, or of a decimal."""
     scale = decimal_scale(kind)
     is_fixed = kind.kind == "fixed"
@@ -223,14 +229,16 @@ def _avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
                     whole = int(units)
                     size = kind.size if is_fixed else max(whole, ~whole).bit_length() // 8 + 1
                     return whole.to_bytes(size, "big", signed=True)
-            raise _misfit(kind, value, path, wanted)
+            raise _type_mismatch_error(kind, value, path, wanted)
         if isinstance(value, str) and re.fullmatch(r"-?\d+\.\d+", value):
-            raise _misfit(kind, value, path, "a number without quotes")
+            raise _type_mismatch_error(kind, value, path, "a number without quotes")
     if isinstance(value, str) and (not is_fixed or len(value) == kind.size):
         with suppress(UnicodeEncodeError):
             return value.encode("latin-1")
     size_text = f"{kind.size} " if is_fixed else ""
-    raise _misfit(kind, value, path, f"a text of {size_text}characters up to \\u00ff")
+    raise _type_mismatch_error(
+        kind, value, path, f"a text of {size_text}characters up to \\u00ff"
+    )
 
 
 # --- Protobuf and JSON Schema ------------------------------------------------------------------
@@ -238,37 +246,43 @@ def _avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
 
 def _protobuf_writer(schema: WholeSchema, message: str | None) -> Callable[[Any], bytes]:
     file, pool = schema.protobuf_file()
-    paths = dict(_messages(file.message_type, "", ()))
+    paths = dict(_message_paths(file.message_type, "", ()))
     name = (message or next(iter(paths), "")).removeprefix(f"{file.package}.")
     if name not in paths:
         known = ", ".join(paths) or "none"
         raise ValueError(f"the schema has no message {name}; its messages: {known}")
     described = pool.FindMessageTypeByName(f"{file.package}.{name}".lstrip("."))
-    made = library("google.protobuf.message_factory").GetMessageClass(described)
-    parse = library("google.protobuf.json_format").ParseDict
+    message_class = import_optional("google.protobuf.message_factory").GetMessageClass(
+        described
+    )
+    parse = import_optional("google.protobuf.json_format").ParseDict
     # The data begins with the path of its message in the file. [0] is written as one zero.
     path = paths[name]
-    prefix = b"\0" if path == (0,) else b"".join(map(_number, (len(path), *path)))
+    prefix = b"\0" if path == (0,) else b"".join(map(_encode_varint, (len(path), *path)))
 
     def write(value: Any) -> bytes:
         if not isinstance(value, dict) and file.package != "google.protobuf":
             raise Misfit(f"the message {name} must be a JSON object")
-        return prefix + bytes(parse(value, made(), descriptor_pool=pool).SerializeToString())
+        return prefix + bytes(
+            parse(value, message_class(), descriptor_pool=pool).SerializeToString()
+        )
 
     return write
 
 
-def _messages(
+def _message_paths(
     messages: Any, outer: str, path: tuple[int, ...]
 ) -> Iterator[tuple[str, tuple[int, ...]]]:
     """Yield the name and the path of each message, nested ones too."""
-    for index, each in enumerate(messages):
-        if not each.options.map_entry:
-            yield outer + each.name, (*path, index)
-            yield from _messages(each.nested_type, f"{outer}{each.name}.", (*path, index))
+    for index, message in enumerate(messages):
+        if not message.options.map_entry:
+            yield outer + message.name, (*path, index)
+            yield from _message_paths(
+                message.nested_type, f"{outer}{message.name}.", (*path, index)
+            )
 
 
-def _json(validator: Any, text: str | bytes) -> bytes:
+def _encode_json(validator: Any, text: str | bytes) -> bytes:
     """Return a valid text on one line. Its numbers keep their digits."""
     for error in validator.iter_errors(json.loads(text)):
         raise Misfit(f"{error.json_path}: {error.message}")

@@ -41,7 +41,7 @@ class SchemaKey(NamedTuple):
 
 
 class SubjectKey(NamedTuple):
-    """Key of something that a subject has once; without a subject, of the default context.
+    """Key of a per-subject record. A subject of None means the default context.
 
     `kind` is CONFIG, MODE, DELETE_SUBJECT or CLEAR_SUBJECT.
     """
@@ -91,8 +91,8 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
     def content(self) -> tuple[object, ...]:
         """The fields that decide whether two schemas are equal, in any subject."""
         metadata, rules = (
-            None if each is None else msgspec.json.encode(each, order="sorted")
-            for each in (self.metadata, self.rule_set)
+            None if part is None else msgspec.json.encode(part, order="sorted")
+            for part in (self.metadata, self.rule_set)
         )
         return self.schema_type, self.schema, self.references, metadata, rules
 
@@ -100,8 +100,12 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
     def digest(self) -> bytes:
         """The MD5 hash of the content, which is the same in every registry."""
         hashed = hashlib.md5(self.schema.encode(), usedforsecurity=False)
-        for each in self.references:
-            hashed.update(each.name.encode() + each.subject.encode() + pack(">i", each.version))
+        for reference in self.references:
+            hashed.update(
+                reference.name.encode()
+                + reference.subject.encode()
+                + pack(">i", reference.version)
+            )
         for part, hash_part in ((self.metadata, _hash_metadata), (self.rule_set, _hash_rules)):
             if part is not None:
                 hashed.update(b"\x01" + hash_part(part))
@@ -141,7 +145,7 @@ def encode_record(record: RegistryRecord) -> tuple[bytes, bytes | None]:
 def _schema_fields(schema: StoredSchema) -> dict[str, Any]:
     fields = msgspec.to_builtins(schema)
     del fields["ts"]
-    return {name: each for name, each in fields.items() if each not in (None, [], ())}
+    return {name: value for name, value in fields.items() if value not in (None, [], ())}
 
 
 def decode_record(
@@ -158,26 +162,26 @@ def decode_record(
         case {"keytype": "SCHEMA", "subject": str(subject), "version": int(version)}:
             stored = None
             if content is not None:
-                stored = _stored_schema({**content, **fields, "ts": timestamp_ms})
+                stored = _decode_stored_schema({**content, **fields, "ts": timestamp_ms})
             return RegistryRecord(SchemaKey(subject, version), stored)
         case {"keytype": "CONTEXT", "context": str(context)}:
             return RegistryRecord(ContextKey(context), content)
         case {"keytype": "CONFIG" | "MODE" | "DELETE_SUBJECT" | "CLEAR_SUBJECT" as kind}:
             name = msgspec.convert(fields.get("subject"), str | None)
-            return RegistryRecord(SubjectKey(kind, name), _stored_value(kind, content))
+            return RegistryRecord(SubjectKey(kind, name), _validate_stored_value(kind, content))
     return None
 
 
-def _stored_schema(fields: dict[str, Any]) -> StoredSchema:
+def _decode_stored_schema(fields: dict[str, Any]) -> StoredSchema:
     """Return a stored version, without metadata or rules that no client could read."""
-    for name, checked in (("metadata", checked_metadata), ("ruleSet", checked_rules)):
+    for name, validate in (("metadata", validate_metadata), ("ruleSet", validate_rules)):
         stated = fields.pop(name, None)
         with suppress(msgspec.ValidationError):
-            fields[name] = None if stated is None else checked(stated)
+            fields[name] = None if stated is None else validate(stated)
     return msgspec.convert(fields, StoredSchema)
 
 
-def _stored_value(kind: str, content: dict[str, Any] | None) -> dict[str, Any] | None:
+def _validate_stored_value(kind: str, content: dict[str, Any] | None) -> dict[str, Any] | None:
     if content is None:
         return None
     if kind == "MODE":
@@ -188,7 +192,7 @@ def _stored_value(kind: str, content: dict[str, Any] | None) -> dict[str, Any] |
         valid = {}
         for name, value in content.items():
             with suppress(msgspec.ValidationError):
-                valid[name] = checked_setting(name, value)
+                valid[name] = validate_config_value(name, value)
         return {name: value for name, value in valid.items() if value is not None}
     return content
 
@@ -225,21 +229,21 @@ class _RuleSet(Struct, rename="camel"):
     enable_at: str | None = None
 
 
-def checked_metadata(value: object) -> dict[str, Any]:
+def validate_metadata(value: object) -> dict[str, Any]:
     """Return metadata with texts as properties. Raises ValidationError if it is invalid."""
-    found = msgspec.convert(value, _Metadata)
-    for name, each in (found.properties or {}).items():
-        if found.properties and not isinstance(each, str):
-            found.properties[name] = msgspec.json.encode(each).decode()
-    return {name: part for name, part in msgspec.to_builtins(found).items() if part}
+    metadata = msgspec.convert(value, _Metadata)
+    for name, scalar in (metadata.properties or {}).items():
+        if metadata.properties and not isinstance(scalar, str):
+            metadata.properties[name] = msgspec.json.encode(scalar).decode()
+    return {name: part for name, part in msgspec.to_builtins(metadata).items() if part}
 
 
-def checked_rules(value: object) -> dict[str, Any]:
+def validate_rules(value: object) -> dict[str, Any]:
     """Return a rule set without empty values. Raises ValidationError if it is invalid."""
-    found = _without_none(msgspec.to_builtins(msgspec.convert(value, _RuleSet)))
+    rule_set = _without_none(msgspec.to_builtins(msgspec.convert(value, _RuleSet)))
     return {
         name: part if isinstance(part, str) else list(map(_without_none, part))
-        for name, part in found.items()
+        for name, part in rule_set.items()
     }
 
 
@@ -247,14 +251,14 @@ def _without_none(fields: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in fields.items() if value is not None}
 
 
-def checked_setting(name: str, value: Any) -> Any:
+def validate_config_value(name: str, value: Any) -> Any:
     """Return the value of a config. Raises ValidationError if it is invalid."""
     if value is None:
         return None
     if name.endswith("Metadata"):
-        return checked_metadata(value)
+        return validate_metadata(value)
     if name.endswith("RuleSet"):
-        return checked_rules(value)
+        return validate_rules(value)
     if name == "compatibilityLevel":
         return msgspec.convert(msgspec.convert(value, str).upper(), Literal[LEVELS])
     is_flag = name == "normalize" or name.startswith("validate")

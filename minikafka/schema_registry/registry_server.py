@@ -32,7 +32,7 @@ from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.routes import RegistryCall, route_of
-from minikafka.schema_registry.schema_limits import pausing
+from minikafka.schema_registry.schema_limits import pause_between_steps
 from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 
 _PHRASES = {status.value: status.phrase for status in HTTPStatus if status >= 400}
@@ -94,7 +94,7 @@ class RegistryFaults:
         self._healed.set()
         self._healed = asyncio.Event()
 
-    async def meet(self) -> None:
+    async def apply_to_request(self) -> None:
         """Apply the fault to one request.
 
         Raises:
@@ -129,7 +129,7 @@ class SchemaRegistryServer:
         users: names and passwords for basic authentication; see `set_users`.
 
     Attributes:
-        faults: lets requests fail or wait.
+        faults: injects errors and delays into requests.
 
     Raises:
         ValueError: the token is empty, or a user is invalid.
@@ -164,19 +164,19 @@ class SchemaRegistryServer:
 
     @property
     def is_running(self) -> bool:
-        """Whether the registry accepts requests."""
+        """True if the registry accepts requests."""
         return self._running is not None
 
     def set_users(self, users: Mapping[str, str] | None) -> None:
-        """Require the password of one of these users from now on; with None, of no user.
+        """Require basic authentication as one of these users. None removes all users.
 
         Raises:
-            ValueError: there is no user, a name has a colon, or a password is no text.
+            ValueError: there is no user, a name has a colon, or a password is not a string.
         """
         if users is not None and not (
             isinstance(users, Mapping)
             and users
-            and all(isinstance(each, str) for pair in users.items() for each in pair)
+            and all(isinstance(text, str) for pair in users.items() for text in pair)
             and not any(":" in name for name in users)
         ):
             raise ValueError(
@@ -188,11 +188,17 @@ class SchemaRegistryServer:
     def _host_names(self) -> tuple[str, ...]:
         """Return the names by which clients may address the registry."""
         cluster = self._cluster
-        addresses = ",".join(cluster.addresses(each) for each in cluster.listeners).split(",")
-        return (self._host, *self._hosts, *(each.rpartition(":")[0] for each in addresses))
+        addresses = ",".join(
+            cluster.addresses(listener) for listener in cluster.listeners
+        ).split(",")
+        return (
+            self._host,
+            *self._hosts,
+            *(address.rpartition(":")[0] for address in addresses),
+        )
 
     async def start(self, port: int | None = None) -> None:
-        """Start to listen; after a `stop`, on the same port.
+        """Start listening. After `stop`, the server reuses its port.
 
         Args:
             port: replaces the port given to the constructor.
@@ -205,13 +211,13 @@ class SchemaRegistryServer:
         self._port = self._port if port is None else port
         admission = Admission(hosts=self._host_names())
         api = _Api(SchemaTopic(self._cluster), admission, self._token, self._users, self.faults)
-        connections = ConnectionFactory(api.handle, _refusal, _LIMITS)
+        connections = ConnectionFactory(api.handle, _http_error_response, _LIMITS)
         listener = await listen(connections.protocol, self._host, self._port)
         self._running = listener, connections, api
         self._port = listener.sockets[0].getsockname()[1]
 
     async def stop(self) -> None:
-        """Close all connections and the port: clients cannot reach the registry."""
+        """Close the port and all connections, so that clients cannot reach the registry."""
         if self._running is None:
             return
         (listener, connections, api), self._running = self._running, None
@@ -255,23 +261,27 @@ class _Api:
         """Return the response to a request. Each error has `error_code` and `message`."""
         content_type = negotiate_type(request.headers.get("Accept"), _PRODUCED)
         try:
-            self._admit(request)
+            self._check_access(request)
             url = request.rel_url
-            call = route_of(request.method, _valid(url.raw_path), _valid(url.raw_query_string))
+            call = route_of(
+                request.method,
+                _replace_surrogates(url.raw_path),
+                _replace_surrogates(url.raw_query_string),
+            )
             if content_type is None:
                 raise RegistryError(406, f"HTTP 406 Not Acceptable: accept {CONTENT_TYPE}")
             if request.method in ("POST", "PUT"):
-                call = call._replace(body=await _body(request))
-            await self._faults.meet()
-            body = await self._carry_out(call)
+                call = call._replace(body=await _read_json_body(request))
+            await self._faults.apply_to_request()
+            body = await self._execute_call(call)
         except RegistryError as error:
             return _error_response(error, content_type)
         except HttpError as error:
-            return _refusal(error, content_type)
+            return _http_error_response(error, content_type)
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
-            return _refusal(
+            return _http_error_response(
                 report_error(f"{request.method} {request.path}", error), content_type
             )
         is_empty = request.method == "DELETE" and not body
@@ -279,7 +289,7 @@ class _Api:
             body=body, status=204 if is_empty else 200, content_type=content_type
         )
 
-    def _admit(self, request: web.BaseRequest) -> None:
+    def _check_access(self, request: web.BaseRequest) -> None:
         self._admission.check(request.method, request.headers)
         is_open = self._token is None and not self._users
         if not is_open and not self._is_authorized(request.headers.get("Authorization", "")):
@@ -288,7 +298,7 @@ class _Api:
             )
 
     def _is_authorized(self, header: str) -> bool:
-        scheme, _, given = _valid(header).partition(" ")
+        scheme, _, given = _replace_surrogates(header).partition(" ")
         user = None
         secret = given.strip()
         if scheme.lower() == "basic":
@@ -300,12 +310,12 @@ class _Api:
             return False
         secrets = (self._token, None if user is None else self._users.get(user))
         return any(
-            each is not None and hmac.compare_digest(each.encode(), secret.encode())
-            for each in secrets
+            expected is not None and hmac.compare_digest(expected.encode(), secret.encode())
+            for expected in secrets
         )
 
-    async def _carry_out(self, call: RegistryCall) -> bytes:
-        """Decide on the newest state, and write the records; one change follows the other."""
+    async def _execute_call(self, call: RegistryCall) -> bytes:
+        """Run the handler on the newest state and write its records, one change at a time."""
         cluster_id = await self._topic.cluster_id() if call.needs_cluster_id else ""
         async with self._writing if call.changes else nullcontext():
             async with self._topic.newest_state() as state:
@@ -344,12 +354,12 @@ class PausingThread:
                 loop.call_soon_threadsafe(turn.set)
                 turn.wait(_TURN_WAIT_S)
 
-        def work() -> T:
-            with at_end, pausing(pause):
+        def run_with_pauses() -> T:
+            with at_end, pause_between_steps(pause):
                 return function()
 
         try:
-            return await loop.run_in_executor(self._executor, work)
+            return await loop.run_in_executor(self._executor, run_with_pauses)
         finally:
             is_wanted = False
 
@@ -358,8 +368,8 @@ class PausingThread:
         self._executor.shutdown(cancel_futures=True)
 
 
-async def _body(request: web.BaseRequest) -> bytes:
-    """Return the body. A content type that forms of web pages have is refused."""
+async def _read_json_body(request: web.BaseRequest) -> bytes:
+    """Return the body. Form content types are refused, because any web page can send them."""
     if request.content_type not in _CONSUMED:
         raise RegistryError(
             415,
@@ -368,12 +378,12 @@ async def _body(request: web.BaseRequest) -> bytes:
     return await read_body(request, _LIMITS)
 
 
-def _valid(text: str) -> str:
+def _replace_surrogates(text: str) -> str:
     """Return a text without the surrogates that stand for bytes which are not UTF-8."""
     return text.encode(errors="replace").decode()
 
 
-def _refusal(error: HttpError, content_type: str | None = None) -> web.Response:
+def _http_error_response(error: HttpError, content_type: str | None = None) -> web.Response:
     """Return the response for an error of the guards."""
     code = 42209 if error.status == TOO_LARGE else error.status
     response = _error_response(RegistryError(code, error.message), content_type)
@@ -383,7 +393,9 @@ def _refusal(error: HttpError, content_type: str | None = None) -> web.Response:
 
 
 def _error_response(error: RegistryError, content_type: str | None) -> web.Response:
-    body = msgspec.json.encode({"error_code": error.code, "message": _valid(error.message)})
+    body = msgspec.json.encode(
+        {"error_code": error.code, "message": _replace_surrogates(error.message)}
+    )
     challenge = {"WWW-Authenticate": 'Basic realm="SchemaRegistry"'}
     return web.Response(
         body=body,

@@ -29,7 +29,7 @@ from minikafka.schema_registry.records import (
     MODES,
     SchemaKey,
     StoredSchema,
-    checked_setting,
+    validate_config_value,
 )
 from minikafka.schema_registry.schema_reading import SCHEMA_TYPES
 from minikafka.schema_registry.subject_names import (
@@ -89,7 +89,7 @@ class RegistryCall(NamedTuple):
     @property
     def needs_cluster_id(self) -> bool:
         """Whether the response has the id of the Kafka cluster."""
-        return self.handler is _Handlers.scope
+        return self.handler is _Handlers.get_cluster_ids
 
     def decide(self, commands: RegistryCommands, cluster_id: str = "") -> Decision[bytes]:
         """Return the records to write, and the body of the response; it is empty for status 204.
@@ -98,10 +98,10 @@ class RegistryCall(NamedTuple):
             RegistryError: the request is refused.
         """
         try:
-            found = self.handler(_Handlers(self, commands, cluster_id))
+            result = self.handler(_Handlers(self, commands, cluster_id))
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
             raise RegistryError(400, f"the request body is not valid: {error}") from None
-        decision = found if isinstance(found, Decision) else Decision((), found)
+        decision = result if isinstance(result, Decision) else Decision((), result)
         value = decision.result
         if not isinstance(value, bytes):
             value = b"" if value is None else msgspec.json.encode(value)
@@ -114,7 +114,7 @@ def route_of(method: str, path: str, query: str) -> RegistryCall:
     Raises:
         RegistryError: no route has the path or the method, or a parameter is not supported.
     """
-    parts = [unquote(each) for each in path.split("/") if each]
+    parts = [unquote(segment) for segment in path.split("/") if segment]
     context = None
     if len(parts) > 2 and parts[0] == "contexts":
         context = _context_of(parts[1]).prefix
@@ -159,42 +159,44 @@ class _Handlers:
 
     # --- the request -----------------------------------------------------------------------
 
-    def _text(self, name: str) -> str:
+    def _query_parameter(self, name: str) -> str:
         return self._call.query.get(name, [""])[0]
 
-    def _flag(self, name: str) -> bool:
-        return self._text(name).lower() == "true"
+    def _query_flag(self, name: str) -> bool:
+        return self._query_parameter(name).lower() == "true"
 
-    def _page(self, found: list[T]) -> list[T]:
+    def _paginate(self, entries: list[T]) -> list[T]:
         """Return the entries that `offset` and `limit` select."""
-        offset, limit = (_integer(self._text(name) or "0") for name in ("offset", "limit"))
-        return found[max(offset, 0) :][: limit if limit > 0 else None]
+        offset, limit = (
+            _parse_integer(self._query_parameter(name) or "0") for name in ("offset", "limit")
+        )
+        return entries[max(offset, 0) :][: limit if limit > 0 else None]
 
-    def _body(self, kind: type[T]) -> T:
+    def _decode_body(self, kind: type[T]) -> T:
         if not self._call.body:
             raise RegistryError(422, "the request needs a body")
         return msgspec.json.decode(self._call.body.removeprefix(b"\xef\xbb\xbf"), type=kind)
 
-    def _qualified(self, name: str) -> str:
+    def _qualify_name(self, name: str) -> str:
         """Return a name in the context of the path, unless the name has a context."""
         if not name.startswith((":.", EVERY_CONTEXT)):
             name = (self._call.context or "") + name
         return str(SubjectName.parse(name))
 
-    def _subject(self) -> str:
-        return self._state.aliased(self._qualified(self._call.names["subject"]))
+    def _requested_subject(self) -> str:
+        return self._state.resolve_alias(self._qualify_name(self._call.names["subject"]))
 
-    def _in_any_context(self, subject: str) -> list[str]:
+    def _subjects_to_search(self, subject: str) -> list[str]:
         """Return the subjects to search: a name without a context can be in any of them."""
         if SubjectName.parse(subject).prefix:
             return [subject]
-        return [subject, *(f":{each}:{subject}" for each in sorted(self._state.contexts))]
+        return [subject, *(f":{context}:{subject}" for context in sorted(self._state.contexts))]
 
-    def _place(self) -> str | None:
+    def _settings_scope(self) -> str | None:
         """Return the subject or the context of a setting; None for the default context."""
-        return self._qualified(self._call.names.get("subject", "")) or None
+        return self._qualify_name(self._call.names.get("subject", "")) or None
 
-    def _version(self) -> int:
+    def _requested_version(self) -> int:
         """Return the version in the path; -1 for the latest."""
         text = self._call.names["version"].strip()
         if text.lower() == "latest" or text == "-1":
@@ -210,18 +212,19 @@ class _Handlers:
     # --- the response ----------------------------------------------------------------------
 
     def _schema_text(self, schema: StoredSchema) -> str:
-        notation = self._text("format").strip().lower()
+        notation = self._query_parameter("format").strip().lower()
         if notation == "logical":
             raise not_supported("format=logical")
-        return self._commands.reader.text_in(schema, notation)
+        return self._commands.reader.text_in_format(schema, notation)
 
-    def _entity(self, schema: StoredSchema, *left_out: str) -> dict[str, Any]:
+    def _schema_response(self, schema: StoredSchema, *left_out: str) -> dict[str, Any]:
         """Return the fields of a version; those without a value are left out."""
         references = schema.references
-        if self._text("referenceFormat") == "qualified":
+        if self._query_parameter("referenceFormat") == "qualified":
             owner = SubjectName.parse(schema.subject)
             references = tuple(
-                replace(each, subject=owner.sibling(each.subject)) for each in references
+                replace(reference, subject=owner.qualify(reference.subject))
+                for reference in references
             )
         fields = {
             "subject": schema.subject,
@@ -242,246 +245,281 @@ class _Handlers:
             if value not in (None, ()) and name not in left_out
         }
 
-    def _missing(self, subject: str, inner: RegistryError) -> RegistryError:
+    def _subject_not_found_or(self, subject: str, inner: RegistryError) -> RegistryError:
         """Return the error for a missing part of a subject, which can be missing itself."""
-        known = self._state.versions(subject, deleted=self._flag("deleted"))
+        known = self._state.versions(subject, deleted=self._query_flag("deleted"))
         return inner if known else subject_not_found(subject)
 
     # --- subjects --------------------------------------------------------------------------
 
-    def subjects(self) -> object:
+    def list_subjects(self) -> object:
         """List subjects; without a prefix or a context, those of all contexts."""
         is_limited = self._call.context is not None or "subjectPrefix" in self._call.query
-        prefix = self._qualified(self._text("subjectPrefix")) if is_limited else EVERY_CONTEXT
-        only = self._flag("deletedOnly")
-        found = self._state.subjects(prefix, deleted=only or self._flag("deleted"))
+        prefix = (
+            self._qualify_name(self._query_parameter("subjectPrefix"))
+            if is_limited
+            else EVERY_CONTEXT
+        )
+        only = self._query_flag("deletedOnly")
+        names = self._state.subjects(prefix, deleted=only or self._query_flag("deleted"))
         kept = set(self._state.subjects(prefix) if only else ())
-        return self._page([subject for subject in found if subject not in kept])
+        return self._paginate([subject for subject in names if subject not in kept])
 
-    def look_up(self) -> object:
+    def look_up_schema(self) -> object:
         """Find the version that has a schema."""
-        subject = self._subject()
-        request = self._body(SchemaRequest)
-        normalize = self._flag("normalize")
-        deleted = self._flag("deleted")
-        for each in self._in_any_context(subject):
+        subject = self._requested_subject()
+        request = self._decode_body(SchemaRequest)
+        normalize = self._query_flag("normalize")
+        deleted = self._query_flag("deleted")
+        for candidate in self._subjects_to_search(subject):
             try:
-                found = self._commands.look_up(
-                    each, request, normalize=normalize, deleted=deleted
+                schema = self._commands.look_up(
+                    candidate, request, normalize=normalize, deleted=deleted
                 )
             except RegistryError:
-                if each == subject:
+                if candidate == subject:
                     raise
             else:
-                if found is not None:
-                    return self._entity(found, "ts", "deleted")
-        raise self._missing(subject, schema_not_found())
+                if schema is not None:
+                    return self._schema_response(schema, "ts", "deleted")
+        raise self._subject_not_found_or(subject, schema_not_found())
 
     def latest_with_metadata(self) -> object:
         """Find the latest version that has some properties."""
-        subject = self._subject()
+        subject = self._requested_subject()
         query = self._call.query
         wanted = dict(zip(query.get("key", ()), query.get("value", ()), strict=False))
-        for schema in reversed(self._state.versions(subject, deleted=self._flag("deleted"))):
+        for schema in reversed(
+            self._state.versions(subject, deleted=self._query_flag("deleted"))
+        ):
             properties = (schema.metadata or {}).get("properties")
             if properties and wanted.items() <= properties.items():
-                return self._entity(schema)
-        raise self._missing(subject, schema_not_found())
+                return self._schema_response(schema)
+        raise self._subject_not_found_or(subject, schema_not_found())
 
     def delete_subject(self) -> object:
-        """Hide or remove a subject."""
-        return self._commands.delete_subject(self._subject(), permanent=self._flag("permanent"))
+        """Soft-delete or permanently delete a subject."""
+        return self._commands.delete_subject(
+            self._requested_subject(), permanent=self._query_flag("permanent")
+        )
 
-    def versions(self) -> object:
+    def list_versions(self) -> object:
         """List the versions of a subject."""
-        subject = self._subject()
-        only = self._flag("deletedOnly")
-        negative = self._flag("deletedAsNegative")
-        found = self._state.versions(subject, deleted=only or negative or self._flag("deleted"))
-        if not found:
+        subject = self._requested_subject()
+        only = self._query_flag("deletedOnly")
+        negative = self._query_flag("deletedAsNegative")
+        schemas = self._state.versions(
+            subject, deleted=only or negative or self._query_flag("deleted")
+        )
+        if not schemas:
             raise subject_not_found(subject)
         numbers = [
             -schema.version if negative and schema.deleted else schema.version
-            for schema in found
+            for schema in schemas
             if schema.deleted or not only
         ]
-        return self._page(numbers)
+        return self._paginate(numbers)
 
     def register(self) -> object:
         """Add a version."""
-        subject = self._subject()
-        request = self._body(SchemaRequest)
+        subject = self._requested_subject()
+        request = self._decode_body(SchemaRequest)
         if not is_valid_subject(subject):
             raise invalid_subject(subject)
         decision = self._commands.register(
-            subject, request, normalize=self._flag("normalize"), force=self._flag("force")
+            subject,
+            request,
+            normalize=self._query_flag("normalize"),
+            force=self._query_flag("force"),
         )
-        fields = self._entity(decision.result, "subject", "ts", "deleted")
+        fields = self._schema_response(decision.result, "subject", "ts", "deleted")
         return Decision(decision.records, fields)
 
-    def version(self) -> object:
+    def get_version(self) -> object:
         """Return a version."""
-        return self._entity(self._named_version())
+        return self._schema_response(self._find_requested_version())
 
     def version_text(self) -> object:
         """Return the text of a version."""
-        return self._schema_text(self._named_version()).encode()
+        return self._schema_text(self._find_requested_version()).encode()
 
-    def _named_version(self, *, deleted: bool = False) -> StoredSchema:
-        subject = self._subject()
-        version = self._version()
-        for each in self._in_any_context(subject):
-            found = self._state.version(each, version, deleted=deleted or self._flag("deleted"))
-            if found is not None:
-                return found
-        raise self._missing(subject, version_not_found(version))
+    def _find_requested_version(self, *, deleted: bool = False) -> StoredSchema:
+        subject = self._requested_subject()
+        version = self._requested_version()
+        for candidate in self._subjects_to_search(subject):
+            schema = self._state.version(
+                candidate, version, deleted=deleted or self._query_flag("deleted")
+            )
+            if schema is not None:
+                return schema
+        raise self._subject_not_found_or(subject, version_not_found(version))
 
     def delete_version(self) -> object:
-        """Hide or remove a version."""
-        subject = self._subject()
-        version = self._version()
+        """Soft-delete or permanently delete a version."""
+        subject = self._requested_subject()
+        version = self._requested_version()
         return self._commands.delete_version(
-            subject, version, permanent=self._flag("permanent")
+            subject, version, permanent=self._query_flag("permanent")
         )
 
-    def users(self) -> object:
+    def list_referencing_ids(self) -> object:
         """List the ids of the schemas that refer to a version."""
-        schema = self._named_version(deleted=True)
+        schema = self._find_requested_version(deleted=True)
         key = SchemaKey(schema.subject, schema.version)
-        users = self._state.users_of(key, deleted=self._flag("deleted"))
-        return self._page(sorted({user.id for user in users}))
+        users = self._state.schemas_referencing(key, deleted=self._query_flag("deleted"))
+        return self._paginate(sorted({user.id for user in users}))
 
     # --- schemas ---------------------------------------------------------------------------
 
-    def schemas(self) -> object:
+    def list_schemas(self) -> object:
         """List the versions of the subjects with a prefix."""
-        prefix = self._qualified(self._text("subjectPrefix"))
-        deleted = self._flag("deleted")
+        prefix = self._qualify_name(self._query_parameter("subjectPrefix"))
+        deleted = self._query_flag("deleted")
         aliases: dict[str, list[str]] = {}
-        for name in self._state.places_with("CONFIG") if self._flag("aliases") else ():
-            if (target := self._state.aliased(name)) != name and has_prefix(name, prefix):
+        for name in (
+            self._state.scopes_with_setting("CONFIG") if self._query_flag("aliases") else ()
+        ):
+            if (target := self._state.resolve_alias(name)) != name and has_prefix(name, prefix):
                 aliases.setdefault(target, []).append(name)
-        found: list[StoredSchema] = []
+        schemas: list[StoredSchema] = []
         for subject in sorted({*self._state.subjects(prefix, deleted=deleted), *aliases}):
             versions = self._state.versions(subject, deleted=deleted)
-            found += versions[-1:] if self._flag("latestOnly") else versions
-        if rule_type := self._text("ruleType"):
-            found = [each for each in found if rule_type in _rule_types(each)]
+            schemas += versions[-1:] if self._query_flag("latestOnly") else versions
+        if rule_type := self._query_parameter("ruleType"):
+            schemas = [schema for schema in schemas if rule_type in _rule_types(schema)]
         return [
-            self._entity(each)
-            | ({"aliases": aliases[each.subject]} if each.subject in aliases else {})
-            for each in self._page(found)
+            self._schema_response(schema)
+            | ({"aliases": aliases[schema.subject]} if schema.subject in aliases else {})
+            for schema in self._paginate(schemas)
         ]
 
-    def schema(self) -> object:
+    def get_schema_by_id(self) -> object:
         """Return the schema with an id."""
-        schema = self._with_id()[0]
-        fields = self._entity(schema, "id")
-        if self._flag("fetchMaxId"):
+        schema = self._versions_with_id()[0]
+        fields = self._schema_response(schema, "id")
+        if self._query_flag("fetchMaxId"):
             fields["maxId"] = self._state.last_id(SubjectName.parse(schema.subject).context)
         return fields
 
     def schema_text(self) -> object:
         """Return the text of the schema with an id."""
-        return self._schema_text(self._with_id()[0]).encode()
+        return self._schema_text(self._versions_with_id()[0]).encode()
 
     def schema_subjects(self) -> object:
         """List the subjects that have an id."""
-        return self._page(list(dict.fromkeys(each.subject for each in self._shown_with_id())))
+        return self._paginate(
+            list(dict.fromkeys(schema.subject for schema in self._visible_versions_with_id()))
+        )
 
     def schema_versions(self) -> object:
         """List the versions that have an id."""
-        found = self._shown_with_id()
-        return self._page(
-            [{"subject": each.subject, "version": each.version} for each in found]
+        schemas = self._visible_versions_with_id()
+        return self._paginate(
+            [{"subject": schema.subject, "version": schema.version} for schema in schemas]
         )
 
-    def _shown_with_id(self) -> list[StoredSchema]:
-        return [each for each in self._with_id() if self._flag("deleted") or not each.deleted]
+    def _visible_versions_with_id(self) -> list[StoredSchema]:
+        return [
+            schema
+            for schema in self._versions_with_id()
+            if self._query_flag("deleted") or not schema.deleted
+        ]
 
-    def _with_id(self) -> list[StoredSchema]:
+    def _versions_with_id(self) -> list[StoredSchema]:
         """Return the versions with the id in the path; those of `subject` first."""
-        number = _integer(self._call.names["id"])
-        subject = self._state.aliased(self._qualified(self._text("subject")))
-        found = self._state.with_id(SubjectName.parse(subject).context, number)
-        for name in self._in_any_context(subject):
-            others = self._state.with_id(SubjectName.parse(name).context, number)
-            if any(each.subject == name for each in others):
+        number = _parse_integer(self._call.names["id"])
+        subject = self._state.resolve_alias(
+            self._qualify_name(self._query_parameter("subject"))
+        )
+        schemas = self._state.find_by_id(SubjectName.parse(subject).context, number)
+        for name in self._subjects_to_search(subject):
+            others = self._state.find_by_id(SubjectName.parse(name).context, number)
+            if any(schema.subject == name for schema in others):
                 subject = name
-                found = others
+                schemas = others
                 break
-        if not found:
+        if not schemas:
             raise schema_not_found(number)
         return sorted(
-            found, key=lambda each: (each.subject != subject, each.subject, each.version)
+            schemas,
+            key=lambda schema: (schema.subject != subject, schema.subject, schema.version),
         )
 
     def schema_with_guid(self) -> object:
         """Return the schema with a hash."""
         guid = self._call.names["guid"]
-        found = self._state.with_guid(guid)
-        if not found:
+        schemas = self._state.find_by_guid(guid)
+        if not schemas:
             raise schema_not_found(guid)
-        return self._entity(found[0], "id", "subject", "version")
+        return self._schema_response(schemas[0], "id", "subject", "version")
 
     def ids_of_guid(self) -> object:
         """List the ids of the schema with a hash."""
-        found = self._state.with_guid(self._call.names["guid"])
-        ids = sorted({(SubjectName.parse(each.subject).context, each.id) for each in found})
+        schemas = self._state.find_by_guid(self._call.names["guid"])
+        ids = sorted(
+            {(SubjectName.parse(schema.subject).context, schema.id) for schema in schemas}
+        )
         return [{"context": context, "id": number} for context, number in ids]
 
     # --- compatibility ---------------------------------------------------------------------
 
-    def check(self) -> object:
+    def check_compatibility(self) -> object:
         """Compare a schema with one version, or with the versions that a registration would."""
-        subject = self._subject()
-        request = self._body(SchemaRequest)
+        subject = self._requested_subject()
+        request = self._decode_body(SchemaRequest)
         earlier = self._state.versions(subject)
         if "version" in self._call.names:
-            version = self._version()
+            version = self._requested_version()
             earlier = (
                 earlier[-1:]
                 if version == -1
-                else [each for each in earlier if each.version == version]
+                else [schema for schema in earlier if schema.version == version]
             )
             if not earlier and version != -1:
                 raise version_not_found(version)
         try:
-            problems = self._commands.problems(
-                subject, request, earlier, normalize=self._flag("normalize")
+            problems = self._commands.find_incompatibilities(
+                subject, request, earlier, normalize=self._query_flag("normalize")
             )
         except RegistryError as error:
-            if not self._flag("verbose"):
+            if not self._query_flag("verbose"):
                 raise
             problems = [error.message]
         answer: dict[str, object] = {"is_compatible": not problems}
-        return {**answer, "messages": problems} if self._flag("verbose") else answer
+        return {**answer, "messages": problems} if self._query_flag("verbose") else answer
 
     # --- settings --------------------------------------------------------------------------
 
-    def _valid_place(self) -> str | None:
-        place = self._place()
-        if place is not None and not is_valid_subject(place, for_settings=True):
-            raise invalid_subject(place)
-        return place
+    def _validated_settings_scope(self) -> str | None:
+        scope = self._settings_scope()
+        if scope is not None and not is_valid_subject(scope, for_settings=True):
+            raise invalid_subject(scope)
+        return scope
 
-    def _inherits(self) -> bool:
-        return self._flag("defaultToGlobal") or self._place() == f":{GLOBAL_CONTEXT}:"
+    def _defaults_to_global(self) -> bool:
+        return (
+            self._query_flag("defaultToGlobal")
+            or self._settings_scope() == f":{GLOBAL_CONTEXT}:"
+        )
 
-    def config(self) -> object:
+    def get_config(self) -> object:
         """Return the config of a subject or a context."""
-        place = self._place()
+        scope = self._settings_scope()
         commands = self._commands
-        found = commands.config_in_scope(place) if self._inherits() else commands.config(place)
-        if found is None:
+        config = (
+            commands.config_in_scope(scope)
+            if self._defaults_to_global()
+            else commands.config(scope)
+        )
+        if config is None:
             raise RegistryError(
-                40408, f"Subject '{place}' does not have subject-level compatibility configured"
+                40408, f"Subject '{scope}' does not have subject-level compatibility configured"
             )
-        return found
+        return config
 
     def set_config(self) -> object:
         """Change some settings of a config."""
-        given = self._body(dict[str, Any])
+        given = self._decode_body(dict[str, Any])
         if "compatibility" in given:
             level = given.pop("compatibility")
             given["compatibilityLevel"] = (
@@ -491,118 +529,130 @@ class _Handlers:
         if level is not None and str(level).upper() not in LEVELS:
             names = ", ".join(LEVELS).lower()
             raise RegistryError(42203, f"Invalid compatibility level. Valid values are {names}")
-        changes = {name: checked_setting(name, value) for name, value in given.items()}
+        changes = {name: validate_config_value(name, value) for name, value in given.items()}
         for name, value in changes.items():
             if name not in _CONFIGS and value not in (None, _FIXED_CONFIGS.get(name)):
                 raise not_supported(f"the config {name:.100}={value!s:.100}")
-        decision = self._commands.update_config(self._valid_place(), changes)
-        found = decision.result
+        decision = self._commands.update_config(self._validated_settings_scope(), changes)
+        config = decision.result
         renamed = {
-            name.replace("compatibilityLevel", "compatibility"): found[name] for name in found
+            name.replace("compatibilityLevel", "compatibility"): config[name] for name in config
         }
         return Decision(decision.records, renamed)
 
     def delete_config(self) -> object:
         """Remove a config."""
-        place = self._place()
-        old = self._commands.config(place)
+        scope = self._settings_scope()
+        old = self._commands.config(scope)
         if old is None:
-            raise subject_not_found(str(place))
-        return Decision(self._commands.remove_setting("CONFIG", place).records, old)
+            raise subject_not_found(str(scope))
+        return Decision(self._commands.remove_setting("CONFIG", scope).records, old)
 
-    def mode(self) -> object:
+    def get_mode(self) -> object:
         """Return the mode of a subject or a context."""
-        place = self._place()
+        scope = self._settings_scope()
         commands = self._commands
-        found = commands.mode_in_scope(place) if self._inherits() else commands.mode(place)
-        if found is None:
+        mode = (
+            commands.mode_in_scope(scope)
+            if self._defaults_to_global()
+            else commands.mode(scope)
+        )
+        if mode is None:
             raise RegistryError(
-                40409, f"Subject '{place}' does not have subject-level mode configured"
+                40409, f"Subject '{scope}' does not have subject-level mode configured"
             )
-        return {"mode": found}
+        return {"mode": mode}
 
     def set_mode(self) -> object:
         """Change a mode."""
-        mode = str(self._body(dict[str, Any]).get("mode", "")).upper()
+        mode = str(self._decode_body(dict[str, Any]).get("mode", "")).upper()
         if mode not in MODES:
             raise RegistryError(
                 42204, "Invalid mode. Valid values are READWRITE, READONLY, IMPORT and FORWARD."
             )
-        decision = self._commands.set_mode(self._valid_place(), mode, force=self._flag("force"))
+        decision = self._commands.set_mode(
+            self._validated_settings_scope(), mode, force=self._query_flag("force")
+        )
         return Decision(decision.records, {"mode": mode})
 
     def delete_mode(self) -> object:
         """Remove a mode."""
-        place = self._place()
-        old = self._commands.mode(place)
+        scope = self._settings_scope()
+        old = self._commands.mode(scope)
         if old is None:
-            raise subject_not_found(str(place))
+            raise subject_not_found(str(scope))
         decision = self._commands.remove_setting(
-            "MODE", place, recursive=self._flag("recursive")
+            "MODE", scope, recursive=self._query_flag("recursive")
         )
         return Decision(decision.records, {"mode": old})
 
     # --- the registry itself ---------------------------------------------------------------
 
-    def contexts(self) -> object:
+    def list_contexts(self) -> object:
         """List the contexts."""
         names = [DEFAULT_CONTEXT, *sorted(self._state.contexts)]
-        prefix = self._text("contextPrefix")
-        return self._page([each for each in names if each.startswith(prefix)])
+        prefix = self._query_parameter("contextPrefix")
+        return self._paginate([name for name in names if name.startswith(prefix)])
 
     def delete_context(self) -> object:
         """Remove an empty context."""
         return self._commands.delete_context(_context_of(self._call.names["context"]).context)
 
-    def scope(self) -> object:
+    def get_cluster_ids(self) -> object:
         """Return the ids of the clusters."""
         ids = {"kafka-cluster": self._cluster_id, "schema-registry-cluster": "schema-registry"}
         return {"scope": {"path": [], "clusters": ids}}
 
 
-def _integer(text: str) -> int:
+def _parse_integer(text: str) -> int:
     if not _NUMBER.fullmatch(text):
         raise _not_found()  # as JAX-RS does for a parameter that it cannot convert
     return int(text)
 
 
 def _rule_types(schema: StoredSchema) -> list[str | None]:
-    lists = (each for each in (schema.rule_set or {}).values() if isinstance(each, list))
+    lists = (part for part in (schema.rule_set or {}).values() if isinstance(part, list))
     return [rule.get("type") for rules in lists for rule in rules]
 
 
 _VERSION = "/subjects/{subject}/versions/{version}"
 _CONFIG = {
-    "GET": _Handlers.config,
+    "GET": _Handlers.get_config,
     "PUT": _Handlers.set_config,
     "DELETE": _Handlers.delete_config,
 }
-_MODE = {"GET": _Handlers.mode, "PUT": _Handlers.set_mode, "DELETE": _Handlers.delete_mode}
+_MODE = {"GET": _Handlers.get_mode, "PUT": _Handlers.set_mode, "DELETE": _Handlers.delete_mode}
 _ROUTES: Mapping[str, Mapping[str, Callable[[_Handlers], Any]]] = {
     "/": {"GET": lambda _: {}, "POST": lambda _: {}},
-    "/subjects": {"GET": _Handlers.subjects},
-    "/subjects/{subject}": {"POST": _Handlers.look_up, "DELETE": _Handlers.delete_subject},
+    "/subjects": {"GET": _Handlers.list_subjects},
+    "/subjects/{subject}": {
+        "POST": _Handlers.look_up_schema,
+        "DELETE": _Handlers.delete_subject,
+    },
     "/subjects/{subject}/metadata": {"GET": _Handlers.latest_with_metadata},
-    "/subjects/{subject}/versions": {"GET": _Handlers.versions, "POST": _Handlers.register},
-    _VERSION: {"GET": _Handlers.version, "DELETE": _Handlers.delete_version},
+    "/subjects/{subject}/versions": {
+        "GET": _Handlers.list_versions,
+        "POST": _Handlers.register,
+    },
+    _VERSION: {"GET": _Handlers.get_version, "DELETE": _Handlers.delete_version},
     f"{_VERSION}/schema": {"GET": _Handlers.version_text},
-    f"{_VERSION}/referencedby": {"GET": _Handlers.users},
-    "/schemas": {"GET": _Handlers.schemas},
+    f"{_VERSION}/referencedby": {"GET": _Handlers.list_referencing_ids},
+    "/schemas": {"GET": _Handlers.list_schemas},
     "/schemas/types": {"GET": lambda _: SCHEMA_TYPES},
-    "/schemas/ids/{id}": {"GET": _Handlers.schema},
+    "/schemas/ids/{id}": {"GET": _Handlers.get_schema_by_id},
     "/schemas/ids/{id}/schema": {"GET": _Handlers.schema_text},
     "/schemas/ids/{id}/subjects": {"GET": _Handlers.schema_subjects},
     "/schemas/ids/{id}/versions": {"GET": _Handlers.schema_versions},
     "/schemas/guids/{guid}": {"GET": _Handlers.schema_with_guid},
     "/schemas/guids/{guid}/ids": {"GET": _Handlers.ids_of_guid},
-    "/compatibility/subjects/{subject}/versions": {"POST": _Handlers.check},
-    f"/compatibility{_VERSION}": {"POST": _Handlers.check},
+    "/compatibility/subjects/{subject}/versions": {"POST": _Handlers.check_compatibility},
+    f"/compatibility{_VERSION}": {"POST": _Handlers.check_compatibility},
     "/config": _CONFIG,
     "/config/{subject}": _CONFIG,
     "/mode": _MODE,
     "/mode/{subject}": _MODE,
-    "/contexts": {"GET": _Handlers.contexts},
+    "/contexts": {"GET": _Handlers.list_contexts},
     "/contexts/{context}": {"GET": lambda _: {}, "DELETE": _Handlers.delete_context},
-    "/v1/metadata/id": {"GET": _Handlers.scope},
+    "/v1/metadata/id": {"GET": _Handlers.get_cluster_ids},
     "/v1/metadata/version": {"GET": lambda _: {"version": RELEASE, "commitId": ""}},
 }

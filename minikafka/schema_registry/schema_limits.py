@@ -1,6 +1,6 @@
 """The limits of size, nesting and work that keep the time for any schema bounded.
 
-Parsers and comparisons count their steps with `spend`. The count does not depend on the speed of
+Parsers and comparisons count their steps with `count_steps`. The count does not depend on the speed of
 the machine, so a schema gets the same verdict everywhere.
 
 Types refer to each other by name, so a small schema can have cycles, long chains, and exponentially
@@ -53,7 +53,7 @@ def counting_steps() -> Iterator[None]:
 
 
 @contextmanager
-def pausing(pause: Callable[[], None]) -> Iterator[None]:
+def pause_between_steps(pause: Callable[[], None]) -> Iterator[None]:
     """Call `pause` between the counted steps of the block, about twice in a millisecond."""
     token = _PAUSE.set(pause)
     try:
@@ -62,7 +62,7 @@ def pausing(pause: Callable[[], None]) -> Iterator[None]:
         _PAUSE.reset(token)
 
 
-def spend(steps: int = 1) -> None:
+def count_steps(steps: int = 1) -> None:
     """Count steps of work.
 
     Raises:
@@ -110,7 +110,7 @@ def parse_json(text: str) -> Any:
         check_depth(depth, _JSON_LEVELS_MAX)
         inner: list[Any] = []
         for node in level:
-            spend()
+            count_steps()
             if isinstance(node, dict | list):
                 inner += node.values() if isinstance(node, dict) else node
         level = inner
@@ -155,30 +155,30 @@ For the problems of inner types it yields a `TypePair`, and receives their list.
 
 def compare_deeply(compare: Callable[[TypePair], Comparing], first: TypePair) -> list[Any]:
     """Return the problems of a pair. A cycle back to a pair adds no problem."""
-    none: list[Any] = []
-    found = {_key(first): none}
+    no_problems: list[Any] = []
+    problems_by_pair = {_pair_id(first): no_problems}
     stack: list[tuple[TypePair, Comparing, list[Any]]] = [(first, compare(first), [])]
     answer: list[Any] | None = None
     while stack:
-        spend(2)
+        count_steps(2)
         pair, steps, problems = stack[-1]
         try:
             step = steps.send(answer) if len(problems) < PROBLEMS_MAX else None
         except StopIteration:
             step = None
         if step is None:
-            answer = found[_key(pair)] = problems or none
+            answer = problems_by_pair[_pair_id(pair)] = problems or no_problems
             stack.pop()
         elif not isinstance(step, TypePair):
             problems.append(step)
             answer = None
-        elif (answer := found.get(key := _key(step))) is None:
-            spend(10)
-            found[key] = none
+        elif (answer := problems_by_pair.get(key := _pair_id(step))) is None:
+            count_steps(10)
+            problems_by_pair[key] = no_problems
             stack.append((step, compare(step), []))
     return answer or []
 
 
-def _key(pair: TypePair) -> int:
+def _pair_id(pair: TypePair) -> int:
     """Return a number, which Python's collector does not have to visit as it does a tuple."""
     return id(pair.one) << 64 | id(pair.other)

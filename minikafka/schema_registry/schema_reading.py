@@ -62,7 +62,7 @@ class SchemaReader:
         Raises:
             RegistryError: the schema is not valid, or a reference is missing.
         """
-        parser = _parser(schema.schema_type)
+        parser = _load_parser(schema.schema_type)
         references = self.referenced_texts(schema)
         size = sum(map(len, references.values()))
         if size > REFERENCED_BYTES_MAX:
@@ -79,10 +79,11 @@ class SchemaReader:
             with limited_work(schema):
                 self._parsed[key] = parser(schema.schema, references, is_new=is_new), size
             self._kept_bytes += size
-        found, _ = self._parsed[key] = self._parsed.pop(key)
-        return found
+        # Inserting the entry again marks it as the most recently used.
+        parsed, _ = self._parsed[key] = self._parsed.pop(key)
+        return parsed
 
-    def canonical(
+    def canonicalize(
         self, schema: StoredSchema, *, is_new: bool = False, normalize: bool = False
     ) -> tuple[StoredSchema, ParsedSchema]:
         """Return the schema of a request with its canonical text, and the parsed schema.
@@ -96,29 +97,37 @@ class SchemaReader:
                 f"{SCHEMA_BYTES_MAX:,}. Move some of its types to references",
             )
         references = tuple(
-            replace(each, version=self._target(schema, each, deleted=not is_new).version)
-            for each in schema.references
+            replace(
+                reference,
+                version=self._resolve_reference(schema, reference, deleted=not is_new).version,
+            )
+            for reference in schema.references
         )
         parsed = self.parse(schema, is_new=is_new)
         if normalize:
             references = tuple(
                 sorted(
-                    set(references), key=lambda each: (each.name, each.subject, each.version)
+                    set(references),
+                    key=lambda reference: (
+                        reference.name,
+                        reference.subject,
+                        reference.version,
+                    ),
                 )
             )
         with limited_work(schema):
             text = parsed.normal_text if normalize else parsed.text
         return replace(schema, schema=text, references=references), parsed
 
-    def text_in(self, schema: StoredSchema, notation: str) -> str:
+    def text_in_format(self, schema: StoredSchema, notation: str) -> str:
         """Return the text of a version in the notation of the parameter `format`."""
         if not notation:
             return schema.schema
         parsed = self.parse(schema)
         with limited_work(schema):
-            return parsed.text_in(notation)
+            return parsed.text_in_format(notation)
 
-    def means_the_same(self, schema: StoredSchema, stored: StoredSchema) -> bool:
+    def is_equivalent(self, schema: StoredSchema, stored: StoredSchema) -> bool:
         """Return whether a canonical schema defines the same as a version, in another notation."""
         if (schema.schema_type, schema.metadata, schema.rule_set) != (
             stored.schema_type,
@@ -148,12 +157,12 @@ class SchemaReader:
 
     def referenced_texts(self, schema: StoredSchema) -> dict[str, str]:
         """Return the texts of all schemas that one refers to, by their names."""
-        found: dict[str, str] = {}
-        self._add_texts(schema, found, set(), 1)
-        return found
+        texts: dict[str, str] = {}
+        self._collect_referenced_texts(schema, texts, set(), 1)
+        return texts
 
-    def _add_texts(
-        self, schema: StoredSchema, found: dict[str, str], seen: set[str], depth: int
+    def _collect_referenced_texts(
+        self, schema: StoredSchema, texts: dict[str, str], seen: set[str], depth: int
     ) -> None:
         """Add the texts of all schemas that one refers to; those that others need come first."""
         for reference in schema.references:
@@ -161,16 +170,16 @@ class SchemaReader:
                 raise invalid_schema(
                     f"the references are nested more than {LEVELS_MAX} levels deep"
                 )
-            target = self._target(schema, reference, deleted=True)
+            target = self._resolve_reference(schema, reference, deleted=True)
             if reference.name not in seen:
                 seen.add(reference.name)
-                self._add_texts(target, found, seen, depth + 1)
-                found[reference.name] = target.schema
+                self._collect_referenced_texts(target, texts, seen, depth + 1)
+                texts[reference.name] = target.schema
 
-    def _target(
+    def _resolve_reference(
         self, schema: StoredSchema, reference: SchemaReference, *, deleted: bool
     ) -> StoredSchema:
-        subject = SubjectName.parse(schema.subject).sibling(reference.subject)
+        subject = SubjectName.parse(schema.subject).qualify(reference.subject)
         target = self.state.version(subject, reference.version, deleted=deleted)
         if target is None:
             raise invalid_schema(
@@ -180,13 +189,13 @@ class SchemaReader:
         return target
 
 
-def _parser(schema_type: str) -> SchemaParser:
+def _load_parser(schema_type: str) -> SchemaParser:
     """Return the parser of a type; its module is loaded when the first schema comes."""
     if schema_type not in _PARSERS:
         raise invalid_schema(f"Invalid schema type {schema_type:.100}")
     module, name = _PARSERS[schema_type]
     try:
-        found: SchemaParser = getattr(
+        parser: SchemaParser = getattr(
             import_module(f"minikafka.schema_registry.{module}"), name
         )
     except ImportError as error:
@@ -194,7 +203,7 @@ def _parser(schema_type: str) -> SchemaParser:
             raise
         message = f"Protobuf schemas need another package; {install_advice('protobuf')}"
         raise invalid_schema(message) from error
-    return found
+    return parser
 
 
 _LONGEST_TEXT = 10 * 1024
@@ -207,7 +216,7 @@ def incompatibilities(
     schema: StoredSchema,
     earlier: Sequence[StoredSchema],
 ) -> list[str]:
-    """Return why a new schema does not fit; empty if it does.
+    """Return the reasons why a new schema is incompatible, or an empty list.
 
     Args:
         reader: parses the earlier schemas.
@@ -220,17 +229,21 @@ def incompatibilities(
     if level == "NONE":
         return []
     if (group := config.get("compatibilityGroup")) is not None:
-        value = _property(schema, group)
-        earlier = [each for each in earlier if _property(each, group) == value]
+        value = _metadata_property(schema, group)
+        earlier = [
+            version for version in earlier if _metadata_property(version, group) == value
+        ]
     compared = earlier if level.endswith("_TRANSITIVE") else earlier[-1:]
     for old in reversed(compared):
-        problems = _problems(level.partition("_")[0], reader, new, schema, old)
+        problems = _incompatibilities_with_version(
+            level.partition("_")[0], reader, new, schema, old
+        )
         if problems:
             return [*problems, f"{{validateFields: 'false', compatibility: '{level}'}}"]
     return []
 
 
-def _problems(
+def _incompatibilities_with_version(
     direction: str,
     reader: SchemaReader,
     new: ParsedSchema,
@@ -243,11 +256,11 @@ def _problems(
     problems: list[str] = []
     if direction in ("FORWARD", "FULL"):
         with limited_work(schema):
-            problems += parsed.problems_with(new, ("old", "new"))
+            problems += parsed.find_read_incompatibilities(new, ("old", "new"))
     if direction in ("BACKWARD", "FULL"):
         with limited_work(schema):
-            problems += new.problems_with(parsed, ("new", "old"))
-    problems = [each[:_LONGEST_TEXT] for each in problems]
+            problems += new.find_read_incompatibilities(parsed, ("new", "old"))
+    problems = [problem[:_LONGEST_TEXT] for problem in problems]
     if problems:
         shown = f"'{old.schema}'"
         if len(old.schema) > _LONGEST_TEXT:
@@ -256,5 +269,5 @@ def _problems(
     return problems
 
 
-def _property(schema: StoredSchema, name: str) -> object:
+def _metadata_property(schema: StoredSchema, name: str) -> object:
     return ((schema.metadata or {}).get("properties") or {}).get(name)

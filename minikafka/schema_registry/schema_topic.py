@@ -78,7 +78,7 @@ class SchemaTopic:
         Raises:
             RegistryError: the topic is not available.
         """
-        await self._insist(self._read_anyhow, alone=True)
+        await self._retry(self._read_with_recovery, with_lock=True)
 
     @asynccontextmanager
     async def newest_state(self) -> AsyncIterator[RegistryState]:
@@ -98,7 +98,7 @@ class SchemaTopic:
         async def write() -> None:
             await self._cluster.client().produce(SCHEMAS_TOPIC, 0, encoded)
 
-        await self._insist(write)
+        await self._retry(write)
         await self.catch_up()
 
     async def cluster_id(self) -> str:
@@ -106,28 +106,28 @@ class SchemaTopic:
         request = build_request(ApiKey.DESCRIBE_CLUSTER, 0, {})
         brokers = cycle(self._cluster.brokers)
 
-        async def ask() -> str:
+        async def request_cluster_id() -> str:
             client = self._cluster.client()
             answer = await client.call(next(brokers), ApiKey.DESCRIBE_CLUSTER, 0, request)
             return str(answer.cluster_id)
 
-        return await self._insist(ask)
+        return await self._retry(request_cluster_id)
 
-    async def _read_anyhow(self) -> None:
-        """Read, also if the topic is missing or lacks the next offset."""
+    async def _read_with_recovery(self) -> None:
+        """Read the topic. Create it if it is missing, and reset an out-of-range offset."""
         try:
             await self._read()
         except KafkaError as error:
             if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                self._forget()
+                self._reset_state()
                 await self._create()
             elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
-                await self._go_to_start()
+                await self._seek_to_beginning()
             else:
                 raise
             await self._read()
 
-    async def _go_to_start(self) -> None:
+    async def _seek_to_beginning(self) -> None:
         """Continue at the first offset. The state stays if the topic only lost old records."""
         start = await self._cluster.client().list_offsets(SCHEMAS_TOPIC, 0, _EARLIEST)
         if start.offset <= (self._position if self._last is None else self._last.offset):
@@ -135,35 +135,35 @@ class SchemaTopic:
         self._position = start.offset
         self._last = None
 
-    def _forget(self) -> None:
+    def _reset_state(self) -> None:
         self.state = RegistryState()
         self._position = 0
         self._last = None
 
-    async def _check_history(self, client: Any) -> None:
+    async def _reset_if_log_diverged(self, client: Any) -> None:
         """Forget the state if the topic has another record in place of the last one.
 
         A snapshot or a new topic can have as many records as the topic had before.
         """
         if self._last is not None:
-            found = await client.fetch(
+            fetched = await client.fetch(
                 SCHEMAS_TOPIC, 0, self._last.offset, max_wait_ms=0, max_bytes=1
             )
-            if self._last not in found.records:
-                self._forget()
+            if self._last not in fetched.records:
+                self._reset_state()
 
     async def _read(self) -> None:
         client = self._cluster.client()
         # A new leader serves fetches up to an old high watermark, but refuses this (KIP-207).
         end = await client.list_offsets(SCHEMAS_TOPIC, 0)
-        await self._check_history(client)
+        await self._reset_if_log_diverged(client)
         if end.offset == self._position:
             return
         while True:
-            found = await client.fetch(
+            fetched = await client.fetch(
                 SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES
             )
-            for record in found.records:
+            for record in fetched.records:
                 self._last = record
                 try:
                     decoded = decode_record(record.key, record.value, record.timestamp_ms)
@@ -172,8 +172,8 @@ class SchemaTopic:
                 if decoded is not None:
                     self.state.replay(decoded)
             before = self._position
-            self._position = found.next_offset
-            if not before < found.next_offset < found.high_watermark:
+            self._position = fetched.next_offset
+            if not before < fetched.next_offset < fetched.high_watermark:
                 return
             await asyncio.sleep(0)  # the brokers run in the same loop
 
@@ -186,11 +186,13 @@ class SchemaTopic:
             if error.code is not ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
 
-    async def _insist(self, attempt: Callable[[], Awaitable[T]], *, alone: bool = False) -> T:
+    async def _retry(
+        self, attempt: Callable[[], Awaitable[T]], *, with_lock: bool = False
+    ) -> T:
         """Repeat an attempt while the cluster has temporary errors or does not answer.
 
         Args:
-            alone: hold the lock, because a concurrent reader could apply old records after new
+            with_lock: hold the lock, because a concurrent reader could apply old records after new
                 ones.
 
         Raises:
@@ -200,7 +202,7 @@ class SchemaTopic:
         deadline = loop.time() + WAIT_S
         while True:
             try:
-                async with self._reading if alone else nullcontext():
+                async with self._reading if with_lock else nullcontext():
                     async with asyncio.timeout(_ATTEMPT_S):
                         return await attempt()
             except TimeoutError:

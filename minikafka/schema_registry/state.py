@@ -41,36 +41,36 @@ class RegistryState:
         """Apply a record."""
         key, value = record
         if isinstance(key, SchemaKey):
-            self._forget(key)
+            self._remove_version(key)
             if isinstance(value, StoredSchema):
-                self._add(value)
+                self._add_version(value)
         elif isinstance(key, ContextKey):
             if value is None:
                 self.contexts.pop(key.context, None)
             else:
                 self.contexts[key.context] = None
         elif key.kind == "DELETE_SUBJECT" and isinstance(value, Mapping):
-            self._hide(str(key.subject), value["version"])
+            self._soft_delete_versions(str(key.subject), value["version"])
         elif key.kind == "CLEAR_SUBJECT":
-            self._clear(key.subject)
+            self._purge_deleted_versions(key.subject)
         elif isinstance(value, Mapping):
             self._settings[key] = value
         else:
             self._settings.pop(key, None)
 
-    def _hide(self, subject: str, last_version: int) -> None:
+    def _soft_delete_versions(self, subject: str, last_version: int) -> None:
         for schema in self.versions(subject):
             if schema.version <= last_version:
-                self._add(replace(schema, deleted=True))
+                self._add_version(replace(schema, deleted=True))
 
-    def _clear(self, place: str | None) -> None:
+    def _purge_deleted_versions(self, scope: str | None) -> None:
         """Remove the deleted versions of a subject or a context."""
-        for subject in self.subjects_in(place, deleted=True):
+        for subject in self.subjects_in(scope, deleted=True):
             for schema in self.versions(subject, deleted=True):
                 if schema.deleted:
-                    self._forget(SchemaKey(subject, schema.version))
+                    self._remove_version(SchemaKey(subject, schema.version))
 
-    def _add(self, schema: StoredSchema) -> None:
+    def _add_version(self, schema: StoredSchema) -> None:
         context = SubjectName.parse(schema.subject).context
         self._subjects.setdefault(schema.subject, {})[schema.version] = schema
         key = SchemaKey(schema.subject, schema.version)
@@ -78,7 +78,7 @@ class RegistryState:
         self._by_content[context, schema.content] = schema.id
         self._last_ids[context] = max(schema.id, self._last_ids.get(context, 0))
 
-    def _forget(self, key: SchemaKey) -> None:
+    def _remove_version(self, key: SchemaKey) -> None:
         versions = self._subjects.get(key.subject, {})
         schema = versions.pop(key.version, None)
         if schema is None:
@@ -111,16 +111,20 @@ class RegistryState:
             )
         )
 
-    def subjects_in(self, place: str | None, *, deleted: bool = False) -> list[str]:
+    def subjects_in(self, scope: str | None, *, deleted: bool = False) -> list[str]:
         """Return the subjects of a context, or the one with this name; None is the default context."""
-        if place is None or not SubjectName.parse(place).name:
-            return self.subjects(place or "", deleted=deleted)
-        return [place] if self.versions(place, deleted=deleted) else []
+        if scope is None or not SubjectName.parse(scope).name:
+            return self.subjects(scope or "", deleted=deleted)
+        return [scope] if self.versions(scope, deleted=deleted) else []
 
     def versions(self, subject: str, *, deleted: bool = False) -> list[StoredSchema]:
         """Return the versions of a subject, oldest first."""
-        found = self._subjects.get(subject, {})
-        return [found[each] for each in sorted(found) if deleted or not found[each].deleted]
+        by_version = self._subjects.get(subject, {})
+        return [
+            by_version[number]
+            for number in sorted(by_version)
+            if deleted or not by_version[number].deleted
+        ]
 
     def version(
         self, subject: str, version: int, *, deleted: bool = False
@@ -128,10 +132,10 @@ class RegistryState:
         """Return one version; -1 is the latest one that is not deleted."""
         if version == -1:
             return next(reversed(self.versions(subject)), None)
-        found = self._subjects.get(subject, {}).get(version)
-        return None if found is None or (found.deleted and not deleted) else found
+        schema = self._subjects.get(subject, {}).get(version)
+        return None if schema is None or (schema.deleted and not deleted) else schema
 
-    def with_id(self, context: str, schema_id: int) -> list[StoredSchema]:
+    def find_by_id(self, context: str, schema_id: int) -> list[StoredSchema]:
         """Return all versions with an id, deleted ones too."""
         keys = self._by_id.get((context, schema_id), {})
         return [self._subjects[subject][version] for subject, version in keys]
@@ -148,17 +152,21 @@ class RegistryState:
         """Return the highest id of the context so far."""
         return max(1, self._last_ids.get(context, 0))
 
-    def users_of(self, key: SchemaKey, *, deleted: bool = False) -> list[StoredSchema]:
+    def schemas_referencing(
+        self, key: SchemaKey, *, deleted: bool = False
+    ) -> list[StoredSchema]:
         """Return the schemas that refer to a version."""
-        return [schema for schema in self._all(deleted) if key in _referred(schema)]
+        return [
+            schema for schema in self._all_versions(deleted) if key in _referenced_keys(schema)
+        ]
 
-    def with_guid(self, guid: str) -> list[StoredSchema]:
+    def find_by_guid(self, guid: str) -> list[StoredSchema]:
         """Return the schemas with this hash, deleted ones too."""
-        return [schema for schema in self._all(deleted=True) if schema.guid == guid]
+        return [schema for schema in self._all_versions(deleted=True) if schema.guid == guid]
 
-    def _all(self, deleted: bool) -> Iterator[StoredSchema]:
+    def _all_versions(self, deleted: bool) -> Iterator[StoredSchema]:
         for versions in self._subjects.values():
-            yield from (each for each in versions.values() if deleted or not each.deleted)
+            yield from (schema for schema in versions.values() if deleted or not schema.deleted)
 
     # --- settings --------------------------------------------------------------------------
 
@@ -166,25 +174,30 @@ class RegistryState:
         """Return the setting of a subject or context itself, or None."""
         return self._settings.get((kind, subject))
 
-    def places_with(self, kind: str) -> list[str]:
+    def scopes_with_setting(self, kind: str) -> list[str]:
         """Return the subjects and the named contexts that have a setting, sorted."""
-        return sorted(place for each, place in self._settings if each == kind and place)
+        return sorted(
+            scope for setting_kind, scope in self._settings if setting_kind == kind and scope
+        )
 
-    def aliased(self, subject: str) -> str:
+    def resolve_alias(self, subject: str) -> str:
         """Return the subject that a name stands for: its `alias`, or the name itself."""
         alias = (self.setting("CONFIG", subject) or {}).get("alias")
-        return SubjectName.parse(subject).sibling(alias) if alias else subject
+        return SubjectName.parse(subject).qualify(alias) if alias else subject
 
     def setting_in_scope(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
         """Return a subject's effective setting: its own, its context's, or the global one."""
         name = SubjectName.parse(subject or "")
-        for place in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
-            if (found := self._settings.get((kind, place))) is not None:
-                return found
+        for scope in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
+            if (setting := self._settings.get((kind, scope))) is not None:
+                return setting
         return None
 
 
-def _referred(schema: StoredSchema) -> list[SchemaKey]:
+def _referenced_keys(schema: StoredSchema) -> list[SchemaKey]:
     """Return the versions that a schema refers to."""
     owner = SubjectName.parse(schema.subject)
-    return [SchemaKey(owner.sibling(each.subject), each.version) for each in schema.references]
+    return [
+        SchemaKey(owner.qualify(reference.subject), reference.version)
+        for reference in schema.references
+    ]

@@ -40,7 +40,7 @@ class SubjectName(NamedTuple):
     def __str__(self) -> str:
         return self.prefix + self.name
 
-    def sibling(self, text: str) -> str:
+    def qualify(self, text: str) -> str:
         """Return the full name of a subject that this one refers to, in this context by default."""
         other = SubjectName.parse(text)
         return text if other.context != DEFAULT_CONTEXT else self.prefix + other.name
@@ -50,8 +50,8 @@ def has_prefix(subject: str, prefix: str) -> bool:
     """Return True if a subject begins with a prefix, in its context or with `:*:` in any."""
     context, name = SubjectName.parse(subject)
     wanted = SubjectName.parse(prefix.removeprefix(EVERY_CONTEXT))
-    is_near = prefix.startswith(EVERY_CONTEXT) or context == wanted.context
-    return is_near and name.startswith(wanted.name)
+    context_matches = prefix.startswith(EVERY_CONTEXT) or context == wanted.context
+    return context_matches and name.startswith(wanted.name)
 
 
 def is_valid_subject(text: str, *, for_settings: bool = False) -> bool:

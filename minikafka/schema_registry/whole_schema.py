@@ -41,12 +41,12 @@ class WholeSchema(NamedTuple):
         Raises:
             ValueError: a package is missing, or refuses the schema.
         """
-        library("proto_schema_parser")
-        pool = library("google.protobuf.descriptor_pool").DescriptorPool()
-        return _add_file(pool, {}, "the schema", self.text, dict(self.references)), pool
+        import_optional("proto_schema_parser")
+        pool = import_optional("google.protobuf.descriptor_pool").DescriptorPool()
+        return _add_file_to_pool(pool, {}, "the schema", self.text, dict(self.references)), pool
 
 
-def library(name: str) -> Any:
+def import_optional(name: str) -> Any:
     """Import a module of the extra `schemas`; raise ValueError if it is missing."""
     try:
         return import_module(name)
@@ -66,23 +66,23 @@ def decimal_scale(kind: AvroType) -> int | None:
     return None
 
 
-def _add_file(
+def _add_file_to_pool(
     pool: Any, added: dict[str, Any], name: str, text: str | None, references: dict[str, str]
 ) -> Any:
     """Add a file after its imports; one without a text is a file of Google or Confluent."""
     from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema
 
     if text is None:
-        raw = _shipped_descriptor(name)
+        raw = _built_in_descriptor(name)
     else:
         parsed = parse_protobuf_schema(text, references, is_new=False)
-        raw = b64decode(parsed.text_in("serialized"))
-    file = library("google.protobuf.descriptor_pb2").FileDescriptorProto.FromString(raw)
+        raw = b64decode(parsed.text_in_format("serialized"))
+    file = import_optional("google.protobuf.descriptor_pb2").FileDescriptorProto.FromString(raw)
     file.name = name
     added[name] = file
     for other in file.dependency:
         if other not in added:
-            _add_file(pool, added, other, references.get(other), references)
+            _add_file_to_pool(pool, added, other, references.get(other), references)
     try:
         pool.Add(file)
     except TypeError as error:
@@ -90,14 +90,14 @@ def _add_file(
     return file
 
 
-def _shipped_descriptor(name: str) -> bytes:
+def _built_in_descriptor(name: str) -> bytes:
     """Return the descriptor of an installed file, or an empty one, which suffices for options."""
     if not name.startswith(WELL_KNOWN):
         return b""
     home = "confluent_kafka.schema_registry." if name.startswith("confluent/") else ""
     module = name.removesuffix(".proto").replace("/", ".") + "_pb2"
     try:
-        found: bytes = import_module(home + module).DESCRIPTOR.serialized_pb
+        descriptor: bytes = import_module(home + module).DESCRIPTOR.serialized_pb
     except ImportError:
         return b""
-    return found
+    return descriptor

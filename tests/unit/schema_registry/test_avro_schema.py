@@ -120,7 +120,7 @@ def test_stored_schema_skips_name_validation():
 )
 def test_reader_writer_incompatibilities_are_reported_by_kind(written, read, problems):
     """Each problem has the name that Avro's Java library gives it."""
-    found = parse(read).problems_with(parse(written), ("new", "old"))
+    found = parse(read).find_read_incompatibilities(parse(written), ("new", "old"))
     assert [text.split("'")[1] for text in found] == problems
 
 
@@ -128,8 +128,8 @@ def test_recursive_types_are_compared_once():
     """The comparison ends, and finds a change inside the recursion."""
     tree = record(field("next", ["null", "User"]), field("n", "{}"))
     old, new = (parse(tree.replace('"{}"', kind)) for kind in ('"long"', '"int"'))
-    assert not old.problems_with(new, ("new", "old"))
-    assert len(new.problems_with(old, ("new", "old"))) == 1
+    assert not old.find_read_incompatibilities(new, ("new", "old"))
+    assert len(new.find_read_incompatibilities(old, ("new", "old"))) == 1
 
 
 def test_referenced_type_is_named_and_not_repeated():

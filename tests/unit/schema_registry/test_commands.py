@@ -97,10 +97,10 @@ def test_subject_must_be_soft_deleted_before_permanent_deletion(registry):
     assert registry.do("delete_subject", "a", permanent=False) == [1]
     refused(40404, registry, "delete_subject", "a", permanent=False)
     assert registry.state.subjects() == []
-    assert registry.state.with_id(".", 1), "data with this id can still be read"
+    assert registry.state.find_by_id(".", 1), "data with this id can still be read"
     assert registry.do("delete_subject", "a", permanent=True) == [1]
     refused(40401, registry, "delete_subject", "a", permanent=True)
-    assert registry.state.with_id(".", 1) == []
+    assert registry.state.find_by_id(".", 1) == []
     assert registry.register("a", WIDER) == (1, 2), "no id is used again"
 
 

@@ -111,8 +111,8 @@ def test_change_in_a_referenced_schema_is_detected():
     old, new = (
         parse_json_schema(text, {"address.json": json.dumps(each)}) for each in (TEXT, NUMBER)
     )
-    assert new.problems_with(new, ("new", "old")) == []
-    (problem,) = new.problems_with(old, ("new", "old"))
+    assert new.find_read_incompatibilities(new, ("new", "old")) == []
+    (problem,) = new.find_read_incompatibilities(old, ("new", "old"))
     assert "TYPE_CHANGED" in problem
     assert "#/properties/home" in problem
 
@@ -147,7 +147,7 @@ def test_draft_decides_which_keywords_are_valid(schema, is_valid):
         with pytest.raises(InvalidSchema):
             parse_json_schema(text, {})
     stored = parse_json_schema(text, {}, is_new=False)
-    assert stored.problems_with(stored, ("new", "old")) == []
+    assert stored.find_read_incompatibilities(stored, ("new", "old")) == []
 
 
 @pytest.mark.parametrize(("draft", "is_compatible"), [({}, True), (MODERN, False)])

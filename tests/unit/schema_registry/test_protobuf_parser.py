@@ -87,7 +87,7 @@ def test_parser_matches_proto_schema_parser_and_yields_a_valid_descriptor(seed):
     schema = parse_protobuf_schema(spaced, {})
     assert schema.text == protobuf_text(library_tree(" ".join(tokens)))
     DescriptorPool().Add(
-        FileDescriptorProto.FromString(b64decode(schema.text_in("serialized")))
+        FileDescriptorProto.FromString(b64decode(schema.text_in_format("serialized")))
     )
 
 

@@ -53,7 +53,9 @@ def kinds(old, new, imported=({}, {})):
         parse_protobuf_schema(text, files)
         for text, files in zip((old, new), imported, strict=True)
     )
-    return [text.split('"')[1] for text in after.problems_with(before, ("new", "old"))]
+    return [
+        text.split('"')[1] for text in after.find_read_incompatibilities(before, ("new", "old"))
+    ]
 
 
 def test_canonical_text_drops_comments():
@@ -64,7 +66,7 @@ def test_canonical_text_drops_comments():
 def test_descriptor_and_text_are_the_same_schema():
     """Python clients send descriptors, which have fully qualified names."""
     schema = parse_protobuf_schema(WHOLE, {})
-    again = parse_protobuf_schema(schema.text_in("serialized"), {})
+    again = parse_protobuf_schema(schema.text_in_format("serialized"), {})
     assert again.text == schema.text
 
 
@@ -181,7 +183,7 @@ def test_descriptor_preserves_defaults_extensions_and_tags():
           extensions 10 to max;
         }
         extend A { optional sint32 z = 10 [default = -1]; }"""
-    serialized = parse(text).text_in("serialized")
+    serialized = parse(text).text_in_format("serialized")
     assert parse(serialized).text == parse(text).text
     file = FileDescriptorProto.FromString(b64decode(serialized))
     del file.dependency[:]
@@ -194,12 +196,12 @@ def test_descriptor_preserves_defaults_extensions_and_tags():
 def test_nested_message_keeps_its_index_after_a_map_entry():
     """A record names its message by position, and protoc counts the entries of maps."""
     text = message("map<string, int32> counts = 1; message Item {}")
-    file = FileDescriptorProto.FromString(b64decode(parse(text).text_in("serialized")))
+    file = FileDescriptorProto.FromString(b64decode(parse(text).text_in_format("serialized")))
     nested = file.message_type[0].nested_type
     nested.reverse()
     assert [each.name for each in nested] == ["CountsEntry", "Item"]
     sent = parse(b64encode(file.SerializeToString()).decode())
-    returned = FileDescriptorProto.FromString(b64decode(sent.text_in("serialized")))
+    returned = FileDescriptorProto.FromString(b64decode(sent.text_in_format("serialized")))
     assert [each.name for each in returned.message_type[0].nested_type] == [
         "CountsEntry",
         "Item",
@@ -212,6 +214,8 @@ def test_nested_message_keeps_its_index_after_a_map_entry():
 def test_explicit_map_entry_field_has_message_type_in_the_descriptor(name):
     """Java's serializer sends maps in this form, and JavaScript's reader needs each type."""
     entry = "message CountsEntry { option map_entry = true; string key = 1; int32 value = 2; }"
-    serialized = parse(message(f"repeated {name} counts = 1;", entry)).text_in("serialized")
+    serialized = parse(message(f"repeated {name} counts = 1;", entry)).text_in_format(
+        "serialized"
+    )
     (field,) = FileDescriptorProto.FromString(b64decode(serialized)).message_type[0].field
     assert field.type == field.TYPE_MESSAGE

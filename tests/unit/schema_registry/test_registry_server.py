@@ -16,7 +16,7 @@ from minikafka.schema_registry.registry_server import (
     PausingThread,
     SchemaRegistryServer,
 )
-from minikafka.schema_registry.schema_limits import counting_steps, spend
+from minikafka.schema_registry.schema_limits import count_steps, counting_steps
 from tests.support.both_worlds import simulated
 
 pytestmark = pytest.mark.realtime
@@ -112,7 +112,7 @@ async def test_event_loop_can_cancel_long_work_in_the_worker_thread():
             if number == 100:
                 loop.call_soon_threadsafe(started.set)
             with counting_steps():
-                spend()
+                count_steps()
 
     was_collecting = gc.isenabled()
     task = loop.create_task(worker.run(endless))

@@ -54,16 +54,16 @@ def test_injected_delay_ends_on_timeout_or_heal():
         registry.fail(503, delay=5)
         began = s.now
         with pytest.raises(RegistryError, match="Service Unavailable"):
-            await registry.meet()
+            await registry.apply_to_request()
         assert s.now - began == pytest.approx(5)
-        waiting = asyncio.ensure_future(registry.meet())
+        waiting = asyncio.ensure_future(registry.apply_to_request())
         await s.sleep(1)
         registry.fail(401)
         await s.sleep(1)
         assert not waiting.done()
         registry.heal()
         await waiting
-        await registry.meet()
+        await registry.apply_to_request()
         return s.now - began
 
     assert sim.run(scenario, seed=1, brokers=1).value == pytest.approx(7)

@@ -11,7 +11,7 @@ from minikafka.schema_registry.avro_schema import parse_avro_schema as avro
 from minikafka.schema_registry.json_schema import parse_json_schema
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema as protobuf
-from minikafka.schema_registry.schema_limits import counting_steps, pausing
+from minikafka.schema_registry.schema_limits import counting_steps, pause_between_steps
 
 NAMES = ("new", "old")
 
@@ -87,10 +87,10 @@ def test_compatibility_check_scales_linearly_with_schema_size(make):
 
     def pauses(count):
         found = []
-        with pausing(lambda: found.append(None)), counting_steps():
+        with pause_between_steps(lambda: found.append(None)), counting_steps():
             old = make(count, "int")
-            assert make(count, "long").problems_with(old, NAMES) == []
-            assert 0 < len(make(count, "string").problems_with(old, NAMES)) <= 100
+            assert make(count, "long").find_read_incompatibilities(old, NAMES) == []
+            assert 0 < len(make(count, "string").find_read_incompatibilities(old, NAMES)) <= 100
         return len(found)
 
     assert pauses(1_200) < 5 * pauses(300)
@@ -98,7 +98,7 @@ def test_compatibility_check_scales_linearly_with_schema_size(make):
 
 def test_parser_stops_at_the_step_limit():
     with counting_steps():
-        schema_limits.spend(schema_limits.STEPS_MAX - 1_000)
+        schema_limits.count_steps(schema_limits.STEPS_MAX - 1_000)
         with pytest.raises(InvalidSchema, match="more than 4,000,000 steps"):
             json_union(100, "int")
 
@@ -134,7 +134,7 @@ def check_any_text(parse, text):
         return
     again = parse(schema.text, {}, is_new=True)
     assert (again.text, again.normal_text) == (schema.text, schema.normal_text)
-    assert again.problems_with(schema, NAMES) == []
+    assert again.find_read_incompatibilities(schema, NAMES) == []
 
 
 WORDS = "record enum fixed array int double string object R a.R NaN # #/not"
