@@ -19,15 +19,15 @@ from minikafka.cluster.faults.network_faults import UnknownEndpoint
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.routes import Call
-from minikafka.http.views import topic_shape
+from minikafka.http.views import describe_topic
 
 SNAPSHOTS_MAX = 16
 """How many snapshots a server keeps; a new one replaces the one that was used least recently."""
 
 
 @contextmanager
-def refusals(call: Call) -> Iterator[None]:
-    """Turn the errors of a cluster's method into those of HTTP."""
+def translate_cluster_errors(call: Call) -> Iterator[None]:
+    """Convert the exceptions of a cluster method into HTTP errors."""
     try:
         yield
     except RuntimeError as error:
@@ -55,7 +55,7 @@ async def take_snapshot(call: Call) -> dict[str, Any]:
     """Save the state of the cluster in memory."""
     server = call.server
     async with server.broker_lock:
-        with refusals(call):
+        with translate_cluster_errors(call):
             snapshot = await call.cluster.snapshot()
     if len(server.snapshots) >= SNAPSHOTS_MAX:
         del server.snapshots[next(iter(server.snapshots))]
@@ -76,7 +76,7 @@ async def restore_snapshot(call: Call) -> dict[str, Any]:
             )
             raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, message)
         server.snapshots[number] = snapshot
-        with refusals(call):
+        with translate_cluster_errors(call):
             await call.cluster.restore(snapshot, keep_clients=call.given["keep_clients"])
     return {}
 
@@ -87,12 +87,12 @@ async def create_topic(call: Call) -> dict[str, Any]:
     try:
         await call.cluster.create_topic(**asdict(body))
     except TimeoutError:
-        raise _not_everywhere("the topic was created") from None
+        raise _propagation_timeout_error("the topic was created") from None
     topic = call.cluster.overview().topics.get(body.name)
     if topic is None:
         message = "the topic was created, but another client has deleted it"
         raise HttpError(CONFLICT, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
-    return topic_shape(topic)
+    return describe_topic(topic)
 
 
 async def delete_topic(call: Call) -> dict[str, Any]:
@@ -100,11 +100,11 @@ async def delete_topic(call: Call) -> dict[str, Any]:
     try:
         await call.cluster.delete_topic(call.given["topic"])
     except TimeoutError:
-        raise _not_everywhere("the topic was deleted") from None
+        raise _propagation_timeout_error("the topic was deleted") from None
     return {}
 
 
-def _not_everywhere(done: str) -> HttpError:
+def _propagation_timeout_error(done: str) -> HttpError:
     message = f"{done}, but some brokers do not have the change yet; do not repeat the request"
     return HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message)
 
@@ -112,6 +112,6 @@ def _not_everywhere(done: str) -> HttpError:
 async def advance_clock(call: Call) -> dict[str, Any]:
     """Let time pass for the brokers."""
     async with call.server.broker_lock:
-        with refusals(call):
+        with translate_cluster_errors(call):
             await call.cluster.clock.advance(**asdict(call.body))
     return {}

@@ -7,7 +7,7 @@ from typing import Any
 from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
 from minikafka.cluster.internals import admin_of, brokers_of
 from minikafka.core.metadata.image import MetadataImage
-from minikafka.http.actions import refusals
+from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import Call
 from minikafka.http.structs import OffsetResetBody
 from minikafka.http.views import partitions_of
@@ -56,13 +56,13 @@ async def add_partitions(call: Call) -> dict[str, Any]:
     name = call.given["topic"]
     await admin_of(call.cluster).add_partitions(name, call.body.partitions)
 
-    def has_them(image: MetadataImage) -> bool:
+    def has_new_partitions(image: MetadataImage) -> bool:
         topic = image.topics.get(name)
         return topic is None or len(topic.partitions) >= call.body.partitions
 
     view = brokers_of(call.cluster).view
-    with refusals(call):
+    with translate_cluster_errors(call):
         await call.cluster.wait_until(
-            lambda: all(map(has_them, view.connected_images())), _RETRY_S
+            lambda: all(map(has_new_partitions, view.connected_images())), _RETRY_S
         )
     return {}

@@ -4,7 +4,7 @@ Only this module turns errors into responses. The headers of a response forbid b
 it, to guess its type and to load anything from it. `broker/apis/dispatch.py` is the counterpart for
 Kafka's protocol.
 
-It also serves the files of the web console, and of the picture that simulated runs share with it.
+The web console's files, including the picture that it shares with simulated runs, are static.
 
 The server reads them once into a table, so a request path never reaches the file system. They
 hold no data of the cluster and need no token.
@@ -36,8 +36,8 @@ from minikafka.broker.net.http.guard import Admission, Limits
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.changes import Event
 from minikafka.http.feed import Listener
-from minikafka.http.fields import checked
-from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, media_asked_for, media_of
+from minikafka.http.fields import validate_value
+from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, media_of, negotiate_media
 from minikafka.http.routes import Call, Route, ServerState, find_route, read_parameters
 
 INDEX = "index.html"
@@ -84,9 +84,9 @@ class Page:
 
 
 @cache
-def pages() -> Mapping[str, Page]:
+def console_files() -> Mapping[str, Page]:
     """Return the files by request path; `/` is the page itself."""
-    found = {}
+    by_path = {}
     own = files("minikafka.http").joinpath("console").iterdir()
     picture = [files("minikafka").joinpath("sim", "picture", name) for name in _PICTURE]
     for entry in sorted([*own, *picture], key=str):
@@ -95,8 +95,8 @@ def pages() -> Mapping[str, Page]:
             path = "/" if entry.name == INDEX else f"/console/{entry.name}"
             # No file has text in which indentation matters. Line numbers stay the same.
             lines = entry.read_bytes().split(b"\n")
-            found[path] = Page(content_type, b"\n".join(map(bytes.lstrip, lines)))
-    return found
+            by_path[path] = Page(content_type, b"\n".join(map(bytes.lstrip, lines)))
+    return by_path
 
 
 class App:
@@ -111,67 +111,69 @@ class App:
         """Return the response to a request; never raises for a request that fails."""
         name = _NO_ROUTE
         media = _DEFAULT_MEDIA
-        page = pages().get(request.rel_url.raw_path)
+        page = console_files().get(request.rel_url.raw_path)
         try:
             is_page = page is not None
             self._admission.check(request.method, request.headers, open_to_all=is_page)
             if page is not None:
-                return self._page(request.method, page)
+                return self._serve_console_file(request.method, page)
             route, texts = find_route(
                 self._server.routes, request.method, request.rel_url.raw_path
             )
             name = route.name
             if route.kind == "data":
-                media = media_asked_for(request.headers.get("Accept"))
+                media = negotiate_media(request.headers.get("Accept"))
             given = read_parameters(route, texts, list(request.rel_url.query.items()))
-            body = await self._body(request, route)
-            value = await _carried_out(route, Call(self._server, given, body))
+            body = await self._read_validated_body(request, route)
+            value = await _run_handler(route, Call(self._server, given, body))
             if isinstance(value, Listener):
-                self._count(name, route.status)
-                return await self._stream(request, value)
+                self._count_response(name, route.status)
+                return await self._stream_events(request, value)
             if route.kind == "text":
-                self._count(name, route.status)
-                return await self._text(request, *value)
-            response = _data(route.status, value, media, {})
+                self._count_response(name, route.status)
+                return await self._stream_text(request, *value)
+            response = _encode_response(route.status, value, media, {})
         except HttpError as error:
             response = error_response(error, media)
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
             response = error_response(report_error(name, error), media)
-        self._count(name, response.status)
+        self._count_response(name, response.status)
         return response
 
-    def _page(self, method: str, page: Page) -> web.Response:
+    def _serve_console_file(self, method: str, page: Page) -> web.Response:
         if method != "GET":
             message = f"this path supports GET, not {method!a}"
             raise HttpError(405, ErrorCode.INVALID_REQUEST, message, {"Allow": "GET"})
-        self._count(_PAGE, 200)
+        self._count_response(_PAGE, 200)
         headers = {**PAGE_HEADERS, "Content-Type": page.content_type}
         return web.Response(headers=headers, body=page.body)
 
-    def _count(self, name: str, status: int) -> None:
+    def _count_response(self, name: str, status: int) -> None:
         key = (name, status)
         self._server.answered[key] = self._server.answered.get(key, 0) + 1
 
-    async def _body(self, request: web.BaseRequest, route: Route) -> Any:
+    async def _read_validated_body(self, request: web.BaseRequest, route: Route) -> Any:
         if route.body is None:
             return None
         media = media_of(request.headers.get("Content-Type", ""))
         data = await read_body(request, self._limits)
-        return checked(decode(data, media), route.body, "the body")
+        return validate_value(decode(data, media), route.body, "the body")
 
-    async def _stream(self, request: web.BaseRequest, listener: Listener) -> web.StreamResponse:
+    async def _stream_events(
+        self, request: web.BaseRequest, listener: Listener
+    ) -> web.StreamResponse:
         """Send events until the client disconnects or the server closes the feed."""
         response = web.StreamResponse(headers=_HEADERS)
         response.content_type = "text/event-stream"
         response.charset = "utf-8"
         try:
-            with _hangs_up(request, response):
+            with _abort_on_send_failure(request, response):
                 await response.prepare(request)
                 await self._send_events(response, listener)
         finally:
-            self._server.feed.leave(listener)
+            self._server.feed.remove_listener(listener)
         return response
 
     async def _send_events(self, response: web.StreamResponse, listener: Listener) -> None:
@@ -184,17 +186,17 @@ class App:
                 continue
             if not events:
                 break
-            lines = [_event_bytes(number + n, each) for n, each in enumerate(events)]
+            lines = [_encode_event(number + n, event) for n, event in enumerate(events)]
             await self._send(response, b"".join(lines))
             number += len(events)
 
-    async def _text(
+    async def _stream_text(
         self, request: web.BaseRequest, content_type: str, parts: Sequence[bytes]
     ) -> web.StreamResponse:
         """Send a text in parts, so that the cluster can run in between."""
         response = web.StreamResponse(headers={**_HEADERS, "Content-Type": content_type})
         response.content_length = sum(len(part) for part in parts)
-        with _hangs_up(request, response):
+        with _abort_on_send_failure(request, response):
             await response.prepare(request)
             for part in parts:
                 await self._send(response, part)
@@ -206,7 +208,7 @@ class App:
             await response.write(data)
 
 
-async def _carried_out(route: Route, call: Call) -> Any:
+async def _run_handler(route: Route, call: Call) -> Any:
     """Return the handler's result; turn the errors of the cluster into an `HttpError`."""
     try:
         async with asyncio.timeout(route.seconds):
@@ -219,7 +221,9 @@ async def _carried_out(route: Route, call: Call) -> Any:
 
 
 @contextlib.contextmanager
-def _hangs_up(request: web.BaseRequest, response: web.StreamResponse) -> Iterator[None]:
+def _abort_on_send_failure(
+    request: web.BaseRequest, response: web.StreamResponse
+) -> Iterator[None]:
     """Close the connection if the client has disconnected, or has stopped reading."""
     try:
         yield
@@ -231,18 +235,20 @@ def _hangs_up(request: web.BaseRequest, response: web.StreamResponse) -> Iterato
 
 def error_response(error: HttpError, media: Media = "json") -> web.Response:
     """Return the response to a request that failed."""
-    response = _data(error.status, error_body(error), media, error.headers)
+    response = _encode_response(error.status, error_body(error), media, error.headers)
     if error.status in (REQUEST_TIMEOUT, TOO_LARGE):
         # The connection still holds the unread rest of the body.
         response.force_close()
     return response
 
 
-def _data(status: int, value: object, media: Media, more: Mapping[str, str]) -> web.Response:
+def _encode_response(
+    status: int, value: object, media: Media, more: Mapping[str, str]
+) -> web.Response:
     headers = {**_HEADERS, **more, "Content-Type": CONTENT_TYPES[media]}
     return web.Response(status=status, headers=headers, body=encode(value, media))
 
 
-def _event_bytes(number: int, event: Event) -> bytes:
+def _encode_event(number: int, event: Event) -> bytes:
     data = json.dumps(event.data, separators=(",", ":"))
     return f"id: {number}\nevent: {event.kind}\ndata: {data}\n\n".encode()

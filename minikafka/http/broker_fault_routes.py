@@ -1,4 +1,4 @@
-"""A route for each fault of `minikafka.faults` that a cluster on sockets has, and for each wait.
+"""The routes for waits, and for the faults that a cluster on real sockets supports.
 
 Changes of brokers run one after the other. They have no time limit and continue if the client
 disconnects, because an interrupted start would leave a broker half started.
@@ -47,7 +47,7 @@ from minikafka.faults import (
     StopSchemaRegistry,
     cluster_faults,
 )
-from minikafka.http.actions import refusals
+from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import Call, Route
 from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, about
 from minikafka.http.views import get_broker
@@ -88,10 +88,10 @@ async def get_broker_actions(call: Call) -> dict[str, Any]:
     kinds = (
         k for k in cluster_faults() if issubclass(k, BrokerFault) and k is not RotateCertificate
     )
-    return {"faults": [action for kind in kinds for action in _actions(kind)]}
+    return {"faults": [action for kind in kinds for action in _console_actions(kind)]}
 
 
-def _actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
+def _console_actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
     label = kind.name.replace("_", " ").capitalize()
     route = kind.name.replace("_", "-")
     common = {"states": _STATES.get(kind, ("up",)), "erases": kind is ReplaceDisk}
@@ -103,13 +103,13 @@ def _actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
                 yield {"label": f"{label}: {mode}", "route": path, "summary": text, **common}
 
 
-def _route(kind: type[Fault]) -> Route:
+def _build_fault_route(kind: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
     path = verb_of(kind.name)
-    handler = partial(_cause, kind, {})
-    fields = _fields(kind)
+    handler = partial(_handle_fault_request, kind, {})
+    fields = _build_request_struct(kind)
     if issubclass(kind, BrokerFault):
-        return _of_broker(path, kind.summary(), handler, fields or Fields)
+        return _build_broker_route(path, kind.summary(), handler, fields or Fields)
     return Route(
         "POST",
         f"{kind.path}/{path}",
@@ -129,7 +129,7 @@ def _route(kind: type[Fault]) -> Route:
     )
 
 
-def _of_broker(path: str, summary: str, handler: Any, query: Any = Fields) -> Route:
+def _build_broker_route(path: str, summary: str, handler: Any, query: Any = Fields) -> Route:
     return Route(
         "POST",
         f"/v1/brokers/{{broker}}/{path}",
@@ -143,9 +143,9 @@ def _of_broker(path: str, summary: str, handler: Any, query: Any = Fields) -> Ro
     )
 
 
-def _fields(kind: type[Fault]) -> Any:
+def _build_request_struct(kind: type[Fault]) -> Any:
     """Return the struct with the fields that are not in the path; None if there are none."""
-    found = [
+    fields = [
         (
             field.name,
             Annotated[
@@ -160,45 +160,47 @@ def _fields(kind: type[Fault]) -> Any:
     name = "Cut" if kind.name == "partition" else kind.__name__  # a released name
     namespace = {"__doc__": kind.summary()}
     return (
-        msgspec.defstruct(f"{name}Body", found, bases=(Fields,), namespace=namespace)
-        if found
+        msgspec.defstruct(f"{name}Body", fields, bases=(Fields,), namespace=namespace)
+        if fields
         else None
     )
 
 
-async def _cause(kind: type[Fault], fixed: Mapping[str, Any], call: Call) -> dict[str, Any]:
+async def _handle_fault_request(
+    kind: type[Fault], fixed: Mapping[str, Any], call: Call
+) -> dict[str, Any]:
     """Cause a fault; return the state of its broker, if it has one."""
     body = {} if call.body is None else structs.asdict(call.body)
     values = {**call.given, **body, **fixed}
     if values.get("config") is not None:
-        values["config"] = _configs(values["config"])
+        values["config"] = _parse_configs(values["config"])
     try:
         fault = msgspec.convert(values, kind)
     except msgspec.ValidationError as error:
         raise bad_request(str(error)) from None
-    for each in fault.endpoints:
-        if isinstance(each, int) and each not in call.cluster.brokers:
-            raise unknown_broker(each, call.cluster.brokers)
+    for endpoint in fault.endpoints:
+        if isinstance(endpoint, int) and endpoint not in call.cluster.brokers:
+            raise unknown_broker(endpoint, call.cluster.brokers)
     is_serial = isinstance(fault, _SERIAL) and not isinstance(fault, Resume | WaitCall)
     lock: AbstractAsyncContextManager[None] = (
         call.server.broker_lock if is_serial else nullcontext()
     )
     async with lock:
-        with refusals(call):
-            result = _apply(fault, call)
+        with translate_cluster_errors(call):
+            result = _apply_fault(fault, call)
             result = await result if isawaitable(result) else result
     if isinstance(fault, AddBroker):
         return await get_broker(dataclasses.replace(call, given={"broker": result}))
     return await get_broker(call) if isinstance(fault, BrokerFault) else {}
 
 
-def _apply(fault: Fault, call: Call) -> Any:
+def _apply_fault(fault: Fault, call: Call) -> Any:
     if isinstance(fault, WaitForRecords):  # the response does not include the records
         return waits_of(call.cluster).wait_for_count(fault.topic, fault.count, fault.timeout)
     return fault.apply(call.cluster)
 
 
-def _configs(text: str) -> dict[str, Any]:
+def _parse_configs(text: str) -> dict[str, Any]:
     try:
         return msgspec.json.decode(text, type=dict[str, str | int | float | bool])
     except msgspec.DecodeError:
@@ -212,7 +214,7 @@ class LoadBalancerBody(Fields):
     bootstrap_servers: Annotated[str, about("Address for Kafka clients.")]
 
 
-async def _load_balancer(call: Call) -> dict[str, Any]:
+async def _open_load_balancer(call: Call) -> dict[str, Any]:
     return {"bootstrap_servers": call.cluster.load_balancer}
 
 
@@ -230,15 +232,15 @@ class ConnectionsBody(Fields):
     connections: list[ConnectionRecord]
 
 
-async def _connections(call: Call) -> dict[str, Any]:
+async def _list_connections(call: Call) -> dict[str, Any]:
     client_id = call.given["client_id"]
     broker = call.given["broker"]
-    found = [
-        structs.asdict(each)
-        for each in call.cluster.connections
-        if client_id in (None, each.client_id) and broker in (None, each.broker)
+    connections = [
+        structs.asdict(connection)
+        for connection in call.cluster.connections
+        if client_id in (None, connection.client_id) and broker in (None, connection.broker)
     ]
-    return {"connections": found[-call.given["limit"] :]}
+    return {"connections": connections[-call.given["limit"] :]}
 
 
 FAULT_ROUTES = (
@@ -247,21 +249,25 @@ FAULT_ROUTES = (
         "/v1/connections",
         "connections",
         "List the open and closed connections of clients, with the reason of each close.",
-        _connections,
+        _list_connections,
         ConnectionsBody,
         query=ConnectionsQuery,
     ),
-    *map(_route, (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)),
+    *map(_build_fault_route, (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)),
     Route(
         "POST",
         "/v1/cluster/load-balancer",
         "open_load_balancer",
         "Open one address that leads to any running broker; further calls return the same.",
-        _load_balancer,
+        _open_load_balancer,
         LoadBalancerBody,
     ),
-    _of_broker("start", "An alias of restart.", partial(_cause, Restart, {})),
-    _of_broker(
-        "power-off", "An alias of crash?mode=power.", partial(_cause, Crash, {"mode": "power"})
+    _build_broker_route(
+        "start", "An alias of restart.", partial(_handle_fault_request, Restart, {})
+    ),
+    _build_broker_route(
+        "power-off",
+        "An alias of crash?mode=power.",
+        partial(_handle_fault_request, Crash, {"mode": "power"}),
     ),
 )

@@ -29,21 +29,21 @@ class Event:
     data: dict[str, Any]
 
 
-def change_steps(before: Overview, after: Overview) -> Steps[list[Event]]:
+def diff_overviews(before: Overview, after: Overview) -> Steps[list[Event]]:
     """Return the changes of brokers, controller, topics, partitions and their watermarks.
 
     If a value changed and changed back between the two overviews, only the epochs show it.
     """
-    found = list(_brokers(before, after))
+    events = list(_diff_brokers(before, after))
     if before.controller != after.controller:
-        found.append(
+        events.append(
             Event("controller", {"broker": after.controller, "previous": before.controller})
         )
     # If no broker is up, the overview has no topics; that does not mean they were deleted.
     if before.metadata_offset >= 0 and after.metadata_offset >= 0:
         for name in sorted({**before.topics, **after.topics}):
-            found += yield from _topic(before.topics.get(name), after.topics.get(name))
-    return found
+            events += yield from _diff_topic(before.topics.get(name), after.topics.get(name))
+    return events
 
 
 def offsets_event(before: Overview | None, after: Overview) -> Event | None:
@@ -54,7 +54,7 @@ def offsets_event(before: Overview | None, after: Overview) -> Event | None:
         same = was is not None and was.topic_id == topic.topic_id
         known = was.partitions if was is not None and same else ()
         lines = [
-            _offsets(now)
+            _partition_offsets(now)
             for number, now in enumerate(topic.partitions)
             if number >= len(known)
             or known[number].replica_states != now.replica_states
@@ -65,7 +65,7 @@ def offsets_event(before: Overview | None, after: Overview) -> Event | None:
     return Event("offsets", {"topics": topics}) if topics else None
 
 
-def _offsets(state: PartitionState) -> dict[str, Any]:
+def _partition_offsets(state: PartitionState) -> dict[str, Any]:
     leader = None if state.leader is None else state.replica_states.get(state.leader)
     return {
         "partition": state.partition,
@@ -78,24 +78,24 @@ def _offsets(state: PartitionState) -> dict[str, Any]:
     }
 
 
-def _brokers(before: Overview, after: Overview) -> Iterator[Event]:
-    then = {each.id: each for each in before.brokers}
-    for each in after.brokers:
-        was = then.get(each.id)
-        if was is None or (was.condition, was.fenced) != (each.condition, each.fenced):
+def _diff_brokers(before: Overview, after: Overview) -> Iterator[Event]:
+    then = {broker.id: broker for broker in before.brokers}
+    for broker in after.brokers:
+        was = then.get(broker.id)
+        if was is None or (was.condition, was.fenced) != (broker.condition, broker.fenced):
             yield Event(
-                "broker", {"id": each.id, "state": each.condition, "fenced": each.fenced}
+                "broker", {"id": broker.id, "state": broker.condition, "fenced": broker.fenced}
             )
 
 
-def _topic(before: TopicState | None, after: TopicState | None) -> Steps[list[Event]]:
-    found = []
+def _diff_topic(before: TopicState | None, after: TopicState | None) -> Steps[list[Event]]:
+    events = []
     if before is not None and (after is None or after.topic_id != before.topic_id):
         deleted = {"topic": before.name, "topic_id": before.topic_id}
-        found.append(Event("topic_deleted", deleted))
+        events.append(Event("topic_deleted", deleted))
         before = None
     if after is None:
-        return found
+        return events
     known = () if before is None else before.partitions
     if before is None:
         created = {
@@ -103,29 +103,31 @@ def _topic(before: TopicState | None, after: TopicState | None) -> Steps[list[Ev
             "topic_id": after.topic_id,
             "partitions": len(after.partitions),
         }
-        found.append(Event("topic_created", created))
+        events.append(Event("topic_created", created))
     for number, now in enumerate(after.partitions):
-        found += _partition(known[number] if number < len(known) else None, now)
+        events += _diff_partition(known[number] if number < len(known) else None, now)
         if number % _PARTITIONS_AT_ONCE == _PARTITIONS_AT_ONCE - 1:
             yield
-    return found
+    return events
 
 
-def _partition(before: PartitionState | None, after: PartitionState) -> Iterator[Event]:
-    place = {"topic": after.topic, "partition": after.partition}
+def _diff_partition(before: PartitionState | None, after: PartitionState) -> Iterator[Event]:
+    partition_fields = {"topic": after.topic, "partition": after.partition}
     was = before or _NO_PARTITION
     if (was.leader, was.leader_epoch) != (after.leader, after.leader_epoch):
         leader = {"leader": after.leader, "leader_epoch": after.leader_epoch}
-        yield Event("leader", {**place, **leader, "previous": was.leader})
+        yield Event("leader", {**partition_fields, **leader, "previous": was.leader})
     if was.replicas != after.replicas:
         replicas = {"replicas": list(after.replicas), "previous": list(was.replicas)}
-        yield Event("replicas", {**place, **replicas})
+        yield Event("replicas", {**partition_fields, **replicas})
     if was.isr != after.isr:
         isr = {"isr": sorted(after.isr), "previous": sorted(was.isr)}
-        yield Event("isr", {**place, **isr, "partition_epoch": after.partition_epoch})
+        yield Event(
+            "isr", {**partition_fields, **isr, "partition_epoch": after.partition_epoch}
+        )
     watermark = high_watermark_of(after)
     if watermark is not None and high_watermark_of(was) != watermark:
-        yield Event("watermark", {**place, "high_watermark": watermark})
+        yield Event("watermark", {**partition_fields, "high_watermark": watermark})
 
 
 def high_watermark_of(state: PartitionState) -> int | None:

@@ -38,11 +38,11 @@ async def ask_broker(
     return answer
 
 
-async def _ask_each(
+async def _query_all_brokers(
     cluster: AsyncCluster, query: Callable[[int], Awaitable[list[dict[str, Any]]]], key: str
 ) -> tuple[list[dict[str, Any]], list[int]]:
     """Return all brokers' results, sorted by `key`, and the running brokers that did not answer."""
-    found: list[dict[str, Any]] = []
+    entries: list[dict[str, Any]] = []
     unanswered = []
     for broker in cluster.overview(with_topics=False).brokers:
         if broker.condition == "down":
@@ -52,10 +52,10 @@ async def _ask_each(
             continue
         try:
             async with asyncio.timeout(BROKER_SECONDS):
-                found += await query(broker.id)
+                entries += await query(broker.id)
         except (TimeoutError, KafkaError):
             unanswered.append(broker.id)
-    return sorted(found, key=lambda entry: str(entry[key])), unanswered
+    return sorted(entries, key=lambda entry: str(entry[key])), unanswered
 
 
 # --- groups ---------------------------------------------------------------------------------
@@ -71,19 +71,19 @@ async def groups_of(
     """
 
     async def query(broker: int) -> list[dict[str, Any]]:
-        return [_group(each) for each in cluster.groups(broker, members=members)]
+        return [_describe_group(group) for group in cluster.groups(broker, members=members)]
 
-    return await _ask_each(cluster, query, "group_id")
+    return await _query_all_brokers(cluster, query, "group_id")
 
 
-def _group(group: Group) -> dict[str, Any]:
+def _describe_group(group: Group) -> dict[str, Any]:
     return {
         "group_id": group.name,
         "type": group.kind,
         "protocol_type": group.protocol_type,
         "state": group.state,
         "coordinator": group.coordinator,
-        "members": [_member(each) for each in group.members],
+        "members": [_describe_member(member) for member in group.members],
         "offsets": [
             {
                 "topic": partition.topic,
@@ -99,7 +99,7 @@ def _group(group: Group) -> dict[str, Any]:
     }
 
 
-def _member(member: GroupMember) -> dict[str, Any]:
+def _describe_member(member: GroupMember) -> dict[str, Any]:
     return {
         "member_id": member.member_id,
         "instance_id": member.instance_id,
@@ -114,10 +114,12 @@ def _member(member: GroupMember) -> dict[str, Any]:
 
 async def transactions_of(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], list[int]]:
     """Return the transactional ids, sorted, and the running brokers that did not answer."""
-    return await _ask_each(cluster, partial(_transactions_at, cluster), "transactional_id")
+    return await _query_all_brokers(
+        cluster, partial(_query_transactions, cluster), "transactional_id"
+    )
 
 
-async def _transactions_at(cluster: AsyncCluster, broker: int) -> list[dict[str, Any]]:
+async def _query_transactions(cluster: AsyncCluster, broker: int) -> list[dict[str, Any]]:
     everything: Shape = {
         "state_filters": [],
         "producer_id_filters": [],
@@ -126,7 +128,7 @@ async def _transactions_at(cluster: AsyncCluster, broker: int) -> list[dict[str,
     key = ApiKey.LIST_TRANSACTIONS
     version = _LIST_TRANSACTIONS_VERSION
     listed = await ask_broker(cluster, broker, key, version, everything)
-    names = [each.transactional_id for each in listed.transaction_states]
+    names = [state.transactional_id for state in listed.transaction_states]
     if not names:
         return []
     wanted: Shape = {"transactional_ids": names}
@@ -134,14 +136,14 @@ async def _transactions_at(cluster: AsyncCluster, broker: int) -> list[dict[str,
     version = _DESCRIBE_TRANSACTIONS_VERSION
     answer = await ask_broker(cluster, broker, key, version, wanted)
     return [
-        _transaction(each, broker)
-        for each in answer.transaction_states
+        _describe_transaction(state, broker)
+        for state in answer.transaction_states
         # An id with an error has expired or has moved to another coordinator.
-        if each.error_code == ErrorCode.NONE
+        if state.error_code == ErrorCode.NONE
     ]
 
 
-def _transaction(state: Any, broker: int) -> dict[str, Any]:
+def _describe_transaction(state: Any, broker: int) -> dict[str, Any]:
     start = state.transaction_start_time
     return {
         "transactional_id": state.transactional_id,

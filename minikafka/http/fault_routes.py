@@ -1,4 +1,4 @@
-"""Handlers that break single requests of clients, and list the requests."""
+"""Handlers that manage request faults and list the requests of clients."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, unknown_broke
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.actions import refusals
+from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import Call
 
 _FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional_id")
@@ -18,7 +18,7 @@ _FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional
 
 async def list_faults(call: Call) -> dict[str, Any]:
     """Return the rules that can still fire."""
-    return {"faults": [_shape(fault) for fault in call.cluster.faults]}
+    return {"faults": [_describe_fault(fault) for fault in call.cluster.faults]}
 
 
 async def add_fault(call: Call) -> dict[str, Any]:
@@ -31,9 +31,9 @@ async def add_fault(call: Call) -> dict[str, Any]:
         wait_ms = given.pop(f"{name}_ms")
         given[name] = None if wait_ms is None else wait_ms / 1000
     percent = given.pop("chance_percent")
-    with refusals(call):
+    with translate_cluster_errors(call):
         rule = FaultRule(**given, chance=None if percent is None else percent / 100)
-    return _shape(call.cluster.faults.add(rule))
+    return _describe_fault(call.cluster.faults.add(rule))
 
 
 async def remove_fault(call: Call) -> dict[str, Any]:
@@ -56,27 +56,27 @@ async def remove_faults(call: Call) -> dict[str, Any]:
 async def list_requests(call: Call) -> dict[str, Any]:
     """Return the newest requests of clients, newest last."""
     filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
-    with refusals(call):
-        found = call.cluster.requests.filter(**filters)
+    with translate_cluster_errors(call):
+        requests = call.cluster.requests.filter(**filters)
     return {
         "requests": [
             {
-                "api": each.api,
-                "version": each.version,
-                "client_id": each.client_id,
-                "broker": each.broker,
-                "topics": list(each.topics),
-                "answered": each.response is not None,
-                "closed": each.closed,
-                "errors": [code.name for code in each.errors],
-                "faults": [repr(rule) for rule in each.faults],
+                "api": request.api,
+                "version": request.version,
+                "client_id": request.client_id,
+                "broker": request.broker,
+                "topics": list(request.topics),
+                "answered": request.response is not None,
+                "closed": request.closed,
+                "errors": [code.name for code in request.errors],
+                "faults": [repr(rule) for rule in request.faults],
             }
-            for each in found[-call.given["limit"] :]
+            for request in requests[-call.given["limit"] :]
         ]
     }
 
 
-def _shape(fault: ActiveFault) -> dict[str, Any]:
+def _describe_fault(fault: ActiveFault) -> dict[str, Any]:
     rule = fault.rule
     return {
         "id": fault.number,

@@ -23,7 +23,7 @@ from minikafka.cluster.overview import Overview, overview_steps
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
-from minikafka.http.changes import Event, change_steps, offsets_event
+from minikafka.http.changes import Event, diff_overviews, offsets_event
 
 T = TypeVar("T")
 
@@ -79,14 +79,14 @@ class Listener:
         """
         async with asyncio.timeout(timeout):
             event = await self._queue.get()
-        found = []
+        events = []
         while event is not None:
-            found.append(event)
+            events.append(event)
             if self._queue.empty():
-                return found
+                return events
             event = self._queue.get_nowait()
         self._queue.put_nowait(None)  # the next call also returns the end
-        return found
+        return events
 
 
 class Feed:
@@ -104,7 +104,7 @@ class Feed:
         self._latest = cluster.overview(with_topics=False)
         self._refreshing = asyncio.Lock()
         self._has_polled = False
-        cluster.on_fault.append(self._fault)
+        cluster.on_fault.append(self._publish_link_fault)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
         self._watching: asyncio.Task[None] | None = None
 
@@ -116,11 +116,11 @@ class Feed:
     def watch(self) -> None:
         """Begin to record changes for later listeners, starting with the present topics."""
         if self._watching is None:
-            self._watching = asyncio.get_running_loop().create_task(self._watch())
+            self._watching = asyncio.get_running_loop().create_task(self._poll_while_idle())
 
     async def refresh(self) -> None:
         """Read the state of the cluster, unless the polling task is running."""
-        if not self._polls:
+        if not self._is_polling:
             await self._refresh()
 
     def listen(self, *, offsets: bool = False, past: bool = False) -> Listener:
@@ -130,47 +130,51 @@ class Feed:
             past: first send the earlier events.
         """
         state = self._latest
-        hello = _at(state, _hello(state, brokers_of(self._cluster).hosting.cuts()))
+        hello = _with_timestamp(
+            state, _hello_event(state, brokers_of(self._cluster).hosting.cuts())
+        )
         listener = Listener(offsets=offsets)
         for event in [*self._past, hello] if past else [hello]:
             listener.put(event)
-        where = offsets_event(None, state)
-        if where is not None:
-            listener.put(_at(state, where))
+        offset_changes = offsets_event(None, state)
+        if offset_changes is not None:
+            listener.put(_with_timestamp(state, offset_changes))
         self._listeners.append(listener)
-        if not self._polls:
+        if not self._is_polling:
             self._task = asyncio.get_running_loop().create_task(self._poll())
         return listener
 
-    def leave(self, listener: Listener) -> None:
+    def remove_listener(self, listener: Listener) -> None:
         """Remove a listener, if it is still there."""
         if listener in self._listeners:
             self._listeners.remove(listener)
 
-    def _fault(self, fault: Fault) -> None:
+    def _publish_link_fault(self, fault: Fault) -> None:
         """Send an event for a fault of the network: an overview of the cluster shows none."""
         if isinstance(fault, LinkFault):
             kind = fault.name if fault.name in _OWN_EVENTS else "fault"
             data = {**to_builtins(fault), "name": fault.name, "text": str(fault)}
-            self._tell(_at(self._cluster.overview(with_topics=False), Event(kind, data)))
+            self._publish(
+                _with_timestamp(self._cluster.overview(with_topics=False), Event(kind, data))
+            )
 
     async def close(self) -> None:
         """Disconnect all listeners and stop polling; may be called again."""
-        if self._fault in self._cluster.on_fault:
-            self._cluster.on_fault.remove(self._fault)
+        if self._publish_link_fault in self._cluster.on_fault:
+            self._cluster.on_fault.remove(self._publish_link_fault)
         for listener in self._listeners:
             listener.put(None)
         self._listeners.clear()
         await cancel_and_wait(self._task, self._watching)
 
-    def _tell(self, event: Event) -> None:
+    def _publish(self, event: Event) -> None:
         if event.kind not in ("watermark", "offsets"):
             self._past.append(event)
         for listener in self._listeners:
             listener.put(event)
 
     @property
-    def _polls(self) -> bool:
+    def _is_polling(self) -> bool:
         return self._task is not None and not self._task.done()
 
     async def _refresh(self) -> Overview:
@@ -178,21 +182,21 @@ class Feed:
         async with self._refreshing:
             steps = overview_steps(brokers_of(self._cluster))
             before = self._latest
-            now = await _in_turns(steps)
-            for event in await _in_turns(change_steps(before, now)):
+            now = await _run_cooperatively(steps)
+            for event in await _run_cooperatively(diff_overviews(before, now)):
                 if event.kind == "topic_created" and not self._has_polled:
                     event.data["existed"] = True  # the time of its creation is unknown
-                self._tell(_at(now, event))
+                self._publish(_with_timestamp(now, event))
             self._has_polled = True
             self._latest = now
             return before
 
-    async def _watch(self) -> None:
+    async def _poll_while_idle(self) -> None:
         """Look for changes while there are no listeners."""
         loop = asyncio.get_running_loop()
         took = 0.0
         while True:
-            if not self._polls:
+            if not self._is_polling:
                 began = loop.time()
                 await self._refresh()
                 took = loop.time() - began
@@ -207,11 +211,13 @@ class Feed:
                 await asyncio.sleep(max(POLL_SECONDS, PAUSE_RATIO * took))
                 began = loop.time()
                 before = await self._refresh()
-                if any(each.offsets for each in self._listeners):
-                    where = offsets_event(before, self._latest)
-                    if where is not None:
-                        self._tell(_at(self._latest, where))
-                self._listeners = [each for each in self._listeners if not each.gone]
+                if any(listener.offsets for listener in self._listeners):
+                    offset_changes = offsets_event(before, self._latest)
+                    if offset_changes is not None:
+                        self._publish(_with_timestamp(self._latest, offset_changes))
+                self._listeners = [
+                    listener for listener in self._listeners if not listener.gone
+                ]
                 took = loop.time() - began
         finally:
             for listener in self._listeners:
@@ -219,7 +225,7 @@ class Feed:
             self._listeners.clear()
 
 
-async def _in_turns(steps: Steps[T]) -> T:
+async def _run_cooperatively(steps: Steps[T]) -> T:
     """Do each step in a turn of the event loop of its own, and return the result."""
     while True:
         try:
@@ -230,33 +236,33 @@ async def _in_turns(steps: Steps[T]) -> T:
         await asyncio.sleep(0)
 
 
-def _at(state: Overview, event: Event) -> Event:
+def _with_timestamp(state: Overview, event: Event) -> Event:
     """Return an event with the time of the overview that showed it."""
     return Event(event.kind, {"time_ms": state.timestamp_ms, **event.data})
 
 
-def _hello(state: Overview, links: Iterable[tuple[Endpoint, ...]]) -> Event:
+def _hello_event(state: Overview, links: Iterable[tuple[Endpoint, ...]]) -> Event:
     return Event(
         "hello",
         {
             "cluster_id": state.cluster_id,
             "controller": state.controller,
             "brokers": [
-                {"id": each.id, "state": each.condition, "fenced": each.fenced}
-                for each in state.brokers
+                {"id": broker.id, "state": broker.condition, "fenced": broker.fenced}
+                for broker in state.brokers
             ],
             "partitions": [
                 {
-                    "topic": each.topic,
-                    "partition": each.partition,
-                    "leader": each.leader,
-                    "leader_epoch": each.leader_epoch,
-                    "replicas": list(each.replicas),
-                    "isr": sorted(each.isr),
+                    "topic": partition.topic,
+                    "partition": partition.partition,
+                    "leader": partition.leader,
+                    "leader_epoch": partition.leader_epoch,
+                    "replicas": list(partition.replicas),
+                    "isr": sorted(partition.isr),
                 }
                 for topic in state.topics.values()
-                for each in topic.partitions
+                for partition in topic.partitions
             ],
-            "cuts": [list(each) for each in links],
+            "cuts": [list(link) for link in links],
         },
     )

@@ -32,33 +32,33 @@ class Blob(bytes):
     __slots__ = ()
 
 
-def checked(value: object, kind: Any, where: str) -> Any:
+def validate_value(value: object, kind: Any, where: str) -> Any:
     """Return a decoded value as an instance of a type, with all defaults.
 
     Raises:
         HttpError: 400. Its message has the path of the invalid field, which begins with `where`.
     """
     try:
-        return msgspec.convert(value, kind, dec_hook=_blob)
+        return msgspec.convert(value, kind, dec_hook=_decode_blob)
     except msgspec.ValidationError as error:
         problem, is_inside, _ = str(error).partition(_PATH)
     if is_inside:
         # msgspec's path has neither the keys of a mapping nor the invalid value.
-        for step, part, part_kind in _parts(value, kind):
-            checked(part, part_kind, where + step)
-    raise bad_request(_message(where, value, kind, problem.replace("`", "")))
+        for step, part, part_kind in _child_values(value, kind):
+            validate_value(part, part_kind, where + step)
+    raise bad_request(_format_validation_error(where, value, kind, problem.replace("`", "")))
 
 
-def checked_text(text: str, kind: Any, where: str) -> Any:
-    """Return the value of a parameter in a URL; see `checked`.
+def parse_url_parameter(text: str, kind: Any, where: str) -> Any:
+    """Return the value of a parameter in a URL; see `validate_value`.
 
     msgspec's lax mode would also accept `1e1` as a number and `1` as true.
     """
-    if any("\ud800" <= each <= "\udfff" for each in text):
+    if any("\ud800" <= char <= "\udfff" for char in text):
         raise bad_request(f"{where} must be UTF-8")
     value: object = text
     word = text.strip().lower()
-    match _alternatives(kind)[0]:
+    match _union_members(kind)[0]:
         case inspect.IntType() if _DIGITS.fullmatch(text):
             value = int(text)
         case inspect.FloatType() if _DECIMAL.fullmatch(word):
@@ -67,10 +67,10 @@ def checked_text(text: str, kind: Any, where: str) -> Any:
             value = word == "true"
         case inspect.LiteralType(values) if word in values:
             value = word
-    return checked(value, kind, where)
+    return validate_value(value, kind, where)
 
 
-def _blob(kind: type, value: object) -> Blob:
+def _decode_blob(kind: type, value: object) -> Blob:
     if kind is not Blob:
         raise NotImplementedError(f"the HTTP API cannot read a {kind.__name__}")
     match value:
@@ -84,19 +84,19 @@ def _blob(kind: type, value: object) -> Blob:
     raise ValueError('Expected a string, null or {"base64": "..."}')
 
 
-def _parts(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
+def _child_values(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
     """Yield the step of the path, the value and the type of each part of a value."""
     origin = get_origin(kind)
     inner = get_args(kind)
     if origin in (Annotated, Union, UnionType):
-        for each in inner[:1] if origin is Annotated else inner:
-            yield from _parts(value, each)
+        for member in inner[:1] if origin is Annotated else inner:
+            yield from _child_values(value, member)
     elif origin is list and isinstance(value, list):
-        yield from ((f"[{number}]", each, inner[0]) for number, each in enumerate(value))
+        yield from ((f"[{number}]", item, inner[0]) for number, item in enumerate(value))
     elif origin is dict and isinstance(value, dict):
-        for name, each in value.items():
+        for name, member in value.items():
             yield " has a name that", name, inner[0]
-            yield f".{_line(name, 60)}", each, inner[1]
+            yield f".{_escape_and_truncate(name, 60)}", member, inner[1]
     elif hasattr(kind, "__struct_config__") and isinstance(value, dict):
         yield from ((" has a name that", name, str) for name in value)
         config = kind.__struct_config__
@@ -106,36 +106,41 @@ def _parts(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
                     yield f".{field.encode_name}", value[field.encode_name], field.type
 
 
-def _message(where: str, value: object, kind: Any, problem: str) -> str:
+def _format_validation_error(where: str, value: object, kind: Any, problem: str) -> str:
     """Return one line of ASCII with the field, the problem and what the field accepts."""
     if expected := _EXPECTED.fullmatch(problem):
-        return f"{where} must be {expected[1]}, not {_line(_SHORT.repr(value), 60)}"
+        return (
+            f"{where} must be {expected[1]}, not {_escape_and_truncate(_SHORT.repr(value), 60)}"
+        )
     known: list[object] = []
-    for each in _alternatives(kind):
-        if isinstance(each, inspect.LiteralType):
-            known += each.values
-        elif isinstance(each, inspect.StructType) and isinstance(value, dict):
-            if each.tag is not None and value.get(each.tag_field) != each.tag:
-                known.append(each.tag)
+    for alternative in _union_members(kind):
+        if isinstance(alternative, inspect.LiteralType):
+            known += alternative.values
+        elif isinstance(alternative, inspect.StructType) and isinstance(value, dict):
+            if (
+                alternative.tag is not None
+                and value.get(alternative.tag_field) != alternative.tag
+            ):
+                known.append(alternative.tag)
             elif problem.startswith("Object"):
-                known = [field.encode_name for field in each.fields]
+                known = [field.encode_name for field in alternative.fields]
                 break
     fix = f"; known are: {', '.join(map(str, known))}" if known else ""
-    return f"{where}: {_line(problem[:1].lower() + problem[1:], 120)}{fix}"
+    return f"{where}: {_escape_and_truncate(problem[:1].lower() + problem[1:], 120)}{fix}"
 
 
-def _alternatives(kind: Any) -> list[inspect.Type]:
+def _union_members(kind: Any) -> list[inspect.Type]:
     """Return the types of a union, or the one type, without their descriptions."""
     waiting = [inspect.type_info(kind)]
-    found = []
-    for each in waiting:
-        if isinstance(each, inspect.Metadata):
-            waiting.append(each.type)
-        elif isinstance(each, inspect.UnionType):
-            waiting += each.types
-        elif not isinstance(each, inspect.NoneType):
-            found.append(each)
-    return found
+    members = []
+    for type_info in waiting:
+        if isinstance(type_info, inspect.Metadata):
+            waiting.append(type_info.type)
+        elif isinstance(type_info, inspect.UnionType):
+            waiting += type_info.types
+        elif not isinstance(type_info, inspect.NoneType):
+            members.append(type_info)
+    return members
 
 
 # Lists and objects are cut, because they can be nested deeper than Python recurses.
@@ -143,6 +148,6 @@ _SHORT = Repr()
 _SHORT.maxstring = _SHORT.maxother = _SHORT.maxlong = 600
 
 
-def _line(text: str, most: int) -> str:
-    text = re.sub(r"[^ -~]", lambda found: ascii(found[0])[1:-1], text[: most + 1])
+def _escape_and_truncate(text: str, most: int) -> str:
+    text = re.sub(r"[^ -~]", lambda match: ascii(match[0])[1:-1], text[: most + 1])
     return text if len(text) <= most else text[: most - 3] + "..."

@@ -30,7 +30,7 @@ class LagHistory:
 
     def watch(self, cluster: AsyncCluster) -> None:
         """Begin to take samples."""
-        self._task = asyncio.get_running_loop().create_task(self._watch(cluster))
+        self._task = asyncio.get_running_loop().create_task(self._sample_periodically(cluster))
 
     async def close(self) -> None:
         """Take no more samples; may be called again."""
@@ -45,7 +45,7 @@ class LagHistory:
                 del self._samples[name]
         for group in groups:
             name = group["group_id"]
-            lags = [each["lag"] for each in group["offsets"]]
+            lags = [offset["lag"] for offset in group["offsets"]]
             has_room = name in self._samples or len(self._samples) < GROUPS_MAX
             if lags and None not in lags and has_room:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
@@ -58,7 +58,7 @@ class LagHistory:
             for name, samples in sorted(self._samples.items())
         ]
 
-    async def _watch(self, cluster: AsyncCluster) -> None:
+    async def _sample_periodically(self, cluster: AsyncCluster) -> None:
         loop = asyncio.get_running_loop()
         while True:
             began = loop.time()

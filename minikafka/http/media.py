@@ -43,13 +43,13 @@ def media_of(content_type: str) -> Media:
     return media
 
 
-def media_asked_for(accept: str | None) -> Media:
+def negotiate_media(accept: str | None) -> Media:
     """Return the format of the response; JSON if the client accepts any.
 
     Raises:
         HttpError: 406, the client accepts neither.
 
-    >>> media_asked_for("application/json;q=0.5, application/msgpack")
+    >>> negotiate_media("application/json;q=0.5, application/msgpack")
     'msgpack'
     """
     name = negotiate_type(accept, tuple(_NAMES))

@@ -60,7 +60,7 @@ class Metrics:
         answered: Mapping[tuple[str, int], int],
     ) -> None:
         self._lines: dict[str, list[str]] = {name: [] for name in METRICS}
-        self._add("controller", {}, _id(state.controller))
+        self._add("controller", {}, _broker_id_or_minus_one(state.controller))
         self._add("metadata_offset", {}, state.metadata_offset)
         for broker in state.brokers:
             label = {"broker": broker.id}
@@ -76,13 +76,15 @@ class Metrics:
     def add_partition(self, partition: PartitionState, log_bytes: Mapping[int, int]) -> None:
         """Add a partition and its replicas, with the size of each replica's log."""
         add = self._add_sample
-        place = _shown({"topic": partition.topic, "partition": partition.partition})
-        add("partition_leader", place, _id(partition.leader))
-        add("partition_leader_epoch", place, partition.leader_epoch)
-        add("partition_replicas", place, len(partition.replicas))
-        add("partition_in_sync_replicas", place, len(partition.isr))
+        partition_labels = _format_labels(
+            {"topic": partition.topic, "partition": partition.partition}
+        )
+        add("partition_leader", partition_labels, _broker_id_or_minus_one(partition.leader))
+        add("partition_leader_epoch", partition_labels, partition.leader_epoch)
+        add("partition_replicas", partition_labels, len(partition.replicas))
+        add("partition_in_sync_replicas", partition_labels, len(partition.isr))
         for broker, replica in partition.replica_states.items():
-            labels = f'{place},broker="{broker}"'
+            labels = f'{partition_labels},broker="{broker}"'
             add("log_start_offset", labels, replica.log_start_offset)
             add("log_end_offset", labels, replica.log_end_offset)
             add("high_watermark", labels, replica.high_watermark)
@@ -120,7 +122,7 @@ class Metrics:
                 self._add("group_lag", labels, offset["lag"])
 
     def _add(self, name: str, labels: Mapping[str, object], value: int) -> None:
-        self._add_sample(name, _shown(labels), value)
+        self._add_sample(name, _format_labels(labels), value)
 
     def _add_sample(self, name: str, labels: str, value: int) -> None:
         name = f"minikafka_{name}"
@@ -128,15 +130,17 @@ class Metrics:
         self._lines[name].append(f"{name}{shown} {value}\n")
 
 
-def _shown(labels: Mapping[str, object]) -> str:
-    return ",".join(f'{label}="{_escaped(each)}"' for label, each in labels.items())
+def _format_labels(labels: Mapping[str, object]) -> str:
+    return ",".join(
+        f'{label}="{_escape_label_value(value)}"' for label, value in labels.items()
+    )
 
 
-def _escaped(value: object) -> str:
+def _escape_label_value(value: object) -> str:
     text = str(value).replace("\\", "\\\\").replace('"', '\\"')
     # A client may have sent a group id with surrogates, which cannot be encoded.
     return text.replace("\n", "\\n").encode("utf-8", "replace").decode("utf-8")
 
 
-def _id(broker: int | None) -> int:
+def _broker_id_or_minus_one(broker: int | None) -> int:
     return -1 if broker is None else broker

@@ -50,12 +50,14 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     bodies = (kind for route in routes for kind in (route.answer, route.body) if kind)
     kinds = list(dict.fromkeys((ErrorBody, *bodies)))
     references, components = msgspec.json.schema_components(
-        kinds, schema_hook=_own_schema, ref_template=_REFERENCE
+        kinds, schema_hook=_blob_schema, ref_template=_REFERENCE
     )
     schemas = dict(zip(kinds, references, strict=True))
     paths: dict[str, dict[str, Any]] = {}
     for route in routes:
-        paths.setdefault(route.path, {})[route.method.lower()] = _operation(route, schemas)
+        paths.setdefault(route.path, {})[route.method.lower()] = _describe_operation(
+            route, schemas
+        )
     document = {
         "openapi": "3.1.0",
         "info": {
@@ -78,13 +80,13 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     return described
 
 
-def _own_schema(kind: type) -> dict[str, Any]:
+def _blob_schema(kind: type) -> dict[str, Any]:
     if kind is not Blob:
         raise NotImplementedError
     return {"$ref": _REFERENCE.format(name="Bytes")}
 
 
-def statuses(route: Route) -> list[int]:
+def possible_statuses(route: Route) -> list[int]:
     """Return every status that the route can return, in ascending order."""
     late = () if route.seconds is None else (504,)
     body = () if route.body is None else _WITH_BODY
@@ -92,45 +94,54 @@ def statuses(route: Route) -> list[int]:
     return sorted({route.status, *errors})
 
 
-def _operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+def _describe_operation(route: Route, schemas: Mapping[Any, Any]) -> dict[str, Any]:
     operation: dict[str, Any] = {
         "operationId": route.name,
         "summary": route.about,
         "parameters": [
-            *(_parameter(name, each, "path") for name, each in route.path_parameters.items()),
             *(
-                _parameter(name, each.type, "query", each.default)
-                for name, each in route.parameters.items()
+                _describe_parameter(name, kind, "path")
+                for name, kind in route.path_parameters.items()
+            ),
+            *(
+                _describe_parameter(name, field.type, "query", field.default)
+                for name, field in route.parameters.items()
             ),
         ],
-        "responses": {str(code): _response(route, code, schemas) for code in statuses(route)},
+        "responses": {
+            str(code): _describe_response(route, code, schemas)
+            for code in possible_statuses(route)
+        },
     }
     if route.body is not None:
-        content = _content(schemas[route.body])
+        content = _describe_content(schemas[route.body])
         operation["requestBody"] = {"required": True, "content": content}
     return operation
 
 
-def _response(route: Route, status: int, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+def _describe_response(route: Route, status: int, schemas: Mapping[Any, Any]) -> dict[str, Any]:
     if status != route.status:
-        return {"description": _ERRORS[status], "content": _content(schemas[ErrorBody])}
+        return {
+            "description": _ERRORS[status],
+            "content": _describe_content(schemas[ErrorBody]),
+        }
     if route.kind == "text":
         return {"description": route.about, "content": {"text/plain": {}}}
     if route.kind == "events":
         return {"description": route.about, "content": {"text/event-stream": {}}}
     schema = {"type": "object"} if route.answer is None else schemas[route.answer]
-    return {"description": route.about, "content": _content(schema)}
+    return {"description": route.about, "content": _describe_content(schema)}
 
 
-def _content(schema: dict[str, Any]) -> dict[str, Any]:
+def _describe_content(schema: dict[str, Any]) -> dict[str, Any]:
     return {name: {"schema": schema} for name in CONTENT_TYPES.values()}
 
 
-def _parameter(
-    name: str, kind: Any, place: str, default: object = msgspec.NODEFAULT
+def _describe_parameter(
+    name: str, kind: Any, location: str, default: object = msgspec.NODEFAULT
 ) -> dict[str, Any]:
     schema = msgspec.json.schema(kind)
-    shown = {"name": name, "in": place, "required": default is msgspec.NODEFAULT}
+    shown = {"name": name, "in": location, "required": default is msgspec.NODEFAULT}
     if "description" in schema:
         shown["description"] = schema.pop("description")
     if default is None:

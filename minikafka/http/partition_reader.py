@@ -47,10 +47,10 @@ class PartitionReader:
     """
 
     def __init__(
-        self, cluster: AsyncCluster, place: TopicPartition, isolation: Isolation
+        self, cluster: AsyncCluster, partition: TopicPartition, isolation: Isolation
     ) -> None:
         self._cluster = cluster
-        self.place = place
+        self.partition = partition
         self._isolation = isolation
         self._client = cluster.client(client_id=MANAGEMENT_CLIENT)
         self.start = self.end = 0
@@ -59,24 +59,26 @@ class PartitionReader:
         self._window = 16
         self._wanted = range(0)
 
-    async def span(self) -> tuple[int, int]:
+    async def offset_range(self) -> tuple[int, int]:
         """Return the first offset of the partition, and the offset after its last record."""
-        return await self._listed(_EARLIEST), await self._listed(_LATEST)
+        return await self._list_offset(_EARLIEST), await self._list_offset(_LATEST)
 
     async def offset_at(self, timestamp_ms: int) -> int | None:
         """Return the offset of the first record that is not older; None if there is none."""
-        found = await self._listed(timestamp_ms)
-        return None if found < 0 else found
+        offset = await self._list_offset(timestamp_ms)
+        return None if offset < 0 else offset
 
-    def select(self, start: int, end: int) -> None:
+    def set_range(self, start: int, end: int) -> None:
         """Set the offsets to read."""
-        self.start, self.end, self._wanted = start, end, range(start, end)
+        self.start = start
+        self.end = end
+        self._wanted = range(start, end)
 
-    async def fill(self, *, backward: bool) -> bool:
+    async def fill_buffer(self, *, backward: bool) -> bool:
         """Get more `records` if there are none; return False at the end of the offsets."""
         while not self.records:
             if self._batches:
-                await self._parse(self._batches.popleft(), backward=backward)
+                await self._parse_batch(self._batches.popleft(), backward=backward)
             elif self.start >= self.end:
                 return False
             elif backward:
@@ -86,10 +88,10 @@ class PartitionReader:
                 self._batches += batches
         return True
 
-    async def _parse(self, batch: Batch, *, backward: bool) -> None:
+    async def _parse_batch(self, batch: Batch, *, backward: bool) -> None:
         add = self.records.extendleft if backward else self.records.extend
         for records in record_slices(batch, _RECORDS_AT_ONCE):
-            add(each for each in records if each.offset in self._wanted)
+            add(record for record in records if record.offset in self._wanted)
             if batch.record_count > _RECORDS_AT_ONCE or batch.size > _FETCH_BYTES:
                 await asyncio.sleep(0)
 
@@ -114,15 +116,18 @@ class PartitionReader:
         """Return the batches with records from an offset on, and the offset after them."""
         await asyncio.sleep(0)
         request = fetch_request(
-            {self.place: offset}, 0, isolation=self._isolation, partition_bytes_max=_FETCH_BYTES
+            {self.partition: offset},
+            0,
+            isolation=self._isolation,
+            partition_bytes_max=_FETCH_BYTES,
         )
-        answer: FetchResponse = await self._answer(
-            self._client.call(self._leader(), ApiKey.FETCH, FETCH_VERSION, request)
+        answer: FetchResponse = await self._await_with_timeout(
+            self._client.call(self._require_leader(), ApiKey.FETCH, FETCH_VERSION, request)
         )
         check(answer.error_code)
         result = answer.topics[0].partitions[0]
         if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:  # retention has deleted it
-            start, _ = await self.span()
+            start, _ = await self.offset_range()
             if offset < start:
                 self.start = max(self.start, start)
                 return [], start
@@ -131,23 +136,25 @@ class PartitionReader:
         after = batches[-1].next_offset if batches else self.end
         if self._isolation == "read_committed":
             batches = without_aborted(batches, result.aborted_transactions or ())
-        return [each for each in batches if not each.is_control], after
+        return [batch for batch in batches if not batch.is_control], after
 
-    async def _listed(self, timestamp_ms: int) -> int:
-        self._leader()
-        asked = self._client.list_offsets(*self.place, timestamp_ms, isolation=self._isolation)
-        return (await self._answer(asked)).offset
+    async def _list_offset(self, timestamp_ms: int) -> int:
+        self._require_leader()
+        asked = self._client.list_offsets(
+            *self.partition, timestamp_ms, isolation=self._isolation
+        )
+        return (await self._await_with_timeout(asked)).offset
 
-    def _leader(self) -> int:
-        leader: int | None = self._cluster.leader(*self.place)
+    def _require_leader(self) -> int:
+        leader: int | None = self._cluster.leader(*self.partition)
         if leader is None:
-            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.place} has no leader")
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.partition} has no leader")
         return leader
 
-    async def _answer(self, request: Awaitable[T]) -> T:
+    async def _await_with_timeout(self, request: Awaitable[T]) -> T:
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 return await request
         except TimeoutError:
-            message = f"the leader of {self.place} does not answer"
+            message = f"the leader of {self.partition} does not answer"
             raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, message) from None

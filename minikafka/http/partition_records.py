@@ -30,14 +30,14 @@ async def append_records(call: Call) -> dict[str, Any]:
     sending = call.cluster.client().produce(
         given["topic"],
         given["partition"],
-        [_record(each) for each in body.records],
+        [_record_from_body(record) for record in body.records],
         acks=body.acks,
         producer_id=body.producer_id,
         producer_epoch=body.producer_epoch,
         base_sequence=body.base_sequence,
         timeout_ms=body.timeout_ms,
     )
-    result = await _acknowledged(body.acks, body.timeout_ms, sending)
+    result = await _await_produce_result(body.acks, body.timeout_ms, sending)
     return {
         "base_offset": result.base_offset,
         "log_append_time_ms": result.log_append_time_ms,
@@ -56,20 +56,22 @@ async def append_record(call: Call) -> dict[str, Any]:
                 raise bad_request(
                     f"a {part} that is null has no schema; leave out {part}_schema"
                 )
-            setattr(body, part, await call.server.schemas.encoded(part, text, choice))
+            setattr(
+                body, part, await call.server.schemas.encode_key_or_value(part, text, choice)
+            )
     number = numbers[0 if body.key is None else partition_for_key(body.key, len(numbers))]
     sending = call.cluster.client().produce(
-        topic, number, [_record(body)], acks=body.acks, timeout_ms=_TIMEOUT_MS
+        topic, number, [_record_from_body(body)], acks=body.acks, timeout_ms=_TIMEOUT_MS
     )
-    result = await _acknowledged(body.acks, _TIMEOUT_MS, sending)
+    result = await _await_produce_result(body.acks, _TIMEOUT_MS, sending)
     return {"partition": number, "offset": result.base_offset}
 
 
-async def _acknowledged(
+async def _await_produce_result(
     acks: int, timeout_ms: int, sending: Awaitable[ProduceResult]
 ) -> ProduceResult:
     try:
-        return await _within(timeout_ms, sending)
+        return await _await_with_timeout(timeout_ms, sending)
     except KafkaError as error:
         if acks != 0 or error.code != ErrorCode.NETWORK_EXCEPTION:
             raise
@@ -80,7 +82,7 @@ async def _acknowledged(
 async def read_records(call: Call) -> dict[str, Any]:
     """Fetch records from an offset on; wait if there are none yet."""
     given = call.given
-    result = await _within(
+    result = await _await_with_timeout(
         given["max_wait_ms"],
         call.cluster.client().fetch(
             given["topic"],
@@ -92,9 +94,9 @@ async def read_records(call: Call) -> dict[str, Any]:
             max_bytes=given["max_bytes"],
         ),
     )
-    records = [record_shape(each) for each in result.records]
+    records = [describe_record(record) for record in result.records]
     if given["decode"]:
-        decoded = await call.server.schemas.decoded(result.records)
+        decoded = await call.server.schemas.decode_records(result.records)
         records = [record | parts for record, parts in zip(records, decoded, strict=True)]
     return {
         "records": records,
@@ -105,7 +107,7 @@ async def read_records(call: Call) -> dict[str, Any]:
     }
 
 
-def record_shape(record: Record | DecodedRecord) -> dict[str, Any]:
+def describe_record(record: Record | DecodedRecord) -> dict[str, Any]:
     """Return a record as in responses."""
     return {
         "offset": record.offset,
@@ -122,7 +124,7 @@ async def init_producer(call: Call) -> dict[str, Any]:
     return {"producer_id": result.producer_id, "producer_epoch": result.producer_epoch}
 
 
-async def _within(wait_ms: int, work: Awaitable[T]) -> T:
+async def _await_with_timeout(wait_ms: int, work: Awaitable[T]) -> T:
     """Return the result of `work`, or raise a 504 if the broker does not answer."""
     try:
         async with asyncio.timeout(wait_ms / 1000 + GRACE_SECONDS):
@@ -132,7 +134,7 @@ async def _within(wait_ms: int, work: Awaitable[T]) -> T:
         raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from None
 
 
-def _record(given: NewRecordBody) -> Record:
+def _record_from_body(given: NewRecordBody) -> Record:
     headers = tuple((header.key, header.value) for header in given.headers)
     # The broker sets topic, partition and offset.
     return Record("", 0, 0, given.timestamp_ms, given.key, given.value, headers)

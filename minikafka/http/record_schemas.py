@@ -39,7 +39,7 @@ _DECODERS_MAX = 64
 _PARTS = ("key", "value")
 
 
-class _Managed:
+class _ManagementCluster:
     """A `SchemaCluster` whose requests use up no fault, and stay out of `cluster.requests`."""
 
     def __init__(self, cluster: AsyncCluster) -> None:
@@ -63,25 +63,29 @@ class RecordSchemas:
 
     def __init__(self, cluster: AsyncCluster) -> None:
         self._cluster = cluster
-        self._topic = SchemaTopic(_Managed(cluster))
+        self._topic = SchemaTopic(_ManagementCluster(cluster))
         self._decoder_of = lru_cache(_DECODERS_MAX)(decoder_of)
 
-    async def decoded(self, records: Sequence[Any]) -> list[dict[str, Any]]:
+    async def decode_records(self, records: Sequence[Any]) -> list[dict[str, Any]]:
         """Return `decoded_key` and `decoded_value` for records with `key`, `value`, `headers`."""
         parts = [
-            split_schema_id(name, getattr(each, name), each.headers)
-            for each in records
+            split_schema_id(name, getattr(record, name), record.headers)
+            for record in records
             for name in _PARTS
         ]
-        found: list[Any] = parts
+        decoded: list[Any] = parts
         if any(parts):
-            found = await self._with_state(lambda state: self._decoded(state, parts))
+            decoded = await self._run_on_registry_state(
+                lambda state: self._decode_keys_and_values(state, parts)
+            )
         return [
             {"decoded_key": key, "decoded_value": value}
-            for key, value in zip(found[::2], found[1::2], strict=True)
+            for key, value in zip(decoded[::2], decoded[1::2], strict=True)
         ]
 
-    async def encoded(self, part: str, text: bytes, choice: SchemaChoiceBody) -> bytes:
+    async def encode_key_or_value(
+        self, part: str, text: bytes, choice: SchemaChoiceBody
+    ) -> bytes:
         """Return the key or value for a JSON text.
 
         Raises:
@@ -89,9 +93,11 @@ class RecordSchemas:
         """
 
         def encode(state: RegistryState) -> bytes:
-            stored = _version(state, choice.subject, choice.version)
+            stored = _require_version(state, choice.subject, choice.version)
             try:
-                return encoder_of(_whole(state, stored), choice.message, is_bounded=True)(text)
+                return encoder_of(
+                    _schema_with_references(state, stored), choice.message, is_bounded=True
+                )(text)
             except NoJson as error:
                 raise bad_request(f"with a schema, the {part} must be JSON: {error}") from None
             except Misfit as error:
@@ -101,30 +107,34 @@ class RecordSchemas:
             except (ValueError, RegistryError) as error:
                 raise bad_request(f"cannot encode the {part}: {error}") from None
 
-        return await self._with_state(encode)
+        return await self._run_on_registry_state(encode)
 
     async def subjects(self) -> list[dict[str, Any]]:
         """Return the subjects of all contexts, sorted."""
 
-        def line(state: RegistryState, subject: str) -> dict[str, Any]:
+        def describe_subject(state: RegistryState, subject: str) -> dict[str, Any]:
             versions = state.versions(subject)
             config = state.setting_in_scope("CONFIG", subject) or {}
             return {
                 "subject": subject,
                 "type": versions[-1].schema_type,
-                "versions": [each.version for each in versions],
+                "versions": [schema.version for schema in versions],
                 "compatibility": config.get("compatibilityLevel") or "BACKWARD",
             }
 
-        return await self._with_state(
-            lambda state: [line(state, each) for each in state.subjects(":*:")]
+        return await self._run_on_registry_state(
+            lambda state: [
+                describe_subject(state, subject) for subject in state.subjects(":*:")
+            ]
         )
 
     async def version(self, subject: str, version: int | None) -> StoredSchema:
         """Return a version of a subject; None is the latest. Raise a 404 if there is none."""
-        return await self._with_state(lambda state: _version(state, subject, version))
+        return await self._run_on_registry_state(
+            lambda state: _require_version(state, subject, version)
+        )
 
-    async def _with_state(self, work: Callable[[RegistryState], T]) -> T:
+    async def _run_on_registry_state(self, work: Callable[[RegistryState], T]) -> T:
         try:
             self._cluster.leader(SCHEMAS_TOPIC, 0)
         except KafkaError as error:
@@ -139,11 +149,13 @@ class RecordSchemas:
             message = f"{error.message}; retry later, or use no schemas"
             raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
 
-    def _decoded(self, state: RegistryState, parts: Sequence[Marked | None]) -> list[Any]:
+    def _decode_keys_and_values(
+        self, state: RegistryState, parts: Sequence[Marked | None]
+    ) -> list[Any]:
         stored: dict[int | str, list[StoredSchema]] = {}
         decoders: dict[int | str, Decoder] = {}
 
-        def decoded(name: int | str, data: bytes) -> dict[str, Any] | None:
+        def decode_part(name: int | str, data: bytes) -> dict[str, Any] | None:
             if name not in stored:
                 is_id = isinstance(name, int)
                 stored[name] = (
@@ -157,24 +169,24 @@ class RecordSchemas:
             about = {"schema_id": schema.id, "type": schema.schema_type}
             try:
                 if name not in decoders:
-                    decoders[name] = self._decoder_of(_whole(state, schema))
+                    decoders[name] = self._decoder_of(_schema_with_references(state, schema))
                 return {**about, "json": decoders[name](data)}
             except (ValueError, RegistryError) as error:
                 return {**about, "error": f"cannot decode the data: {error!s:.300}"}
 
         with counting_steps():
-            return [None if each is None else decoded(*each) for each in parts]
+            return [None if part is None else decode_part(*part) for part in parts]
 
 
-def _whole(state: RegistryState, schema: StoredSchema) -> WholeSchema:
+def _schema_with_references(state: RegistryState, schema: StoredSchema) -> WholeSchema:
     references = SchemaReader(state).referenced_texts(schema)
     return WholeSchema(schema.id, schema.schema_type, schema.schema, tuple(references.items()))
 
 
-def _version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:
-    found = state.version(state.resolve_alias(subject), version or -1)
-    if found is None:
+def _require_version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:
+    schema = state.version(state.resolve_alias(subject), version or -1)
+    if schema is None:
         what = "no subject" if version is None else f"no version {version} of"
         message = f"there is {what} {subject!a}; GET /v1/subjects lists the subjects"
         raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, message)
-    return found
+    return schema

@@ -18,13 +18,15 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.partition_reader import PartitionReader
-from minikafka.http.partition_records import record_shape
+from minikafka.http.partition_records import describe_record
 from minikafka.http.routes import Call
 from minikafka.http.structs import OffsetRangeBody, SearchBody
 from minikafka.http.views import partitions_of
 
-SLICE_RECORDS, SLICE_BYTES, SLICE_SECONDS = 20_000, 32 << 20, 3.0
-"""A request ends soon after it reaches one of these."""
+# A request returns soon after it reaches one of these three limits.
+SLICE_RECORDS = 20_000
+SLICE_BYTES = 32 << 20
+SLICE_SECONDS = 3.0
 RESPONSE_BYTES = 4 << 20
 """A response ends with the record that reaches this size."""
 
@@ -35,7 +37,7 @@ _STEP_RECORDS = 100
 
 
 async def search_records(call: Call) -> dict[str, Any]:
-    """Return the next records that have a text, and the offsets that remain."""
+    """Return the next records that contain a text, and the offsets left to search."""
     search = _Search(call)
     await search.open()
     await search.run()
@@ -44,10 +46,10 @@ async def search_records(call: Call) -> dict[str, Any]:
             UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, next(iter(search.unavailable.values()))
         )
     return {
-        "records": search.found,
+        "records": search.results,
         "searched": search.searched,
-        "remaining": _ranges(search.remaining),
-        "partitions": _ranges(search.spans),
+        "remaining": _describe_ranges(search.remaining),
+        "partitions": _describe_ranges(search.spans),
         "unavailable": [
             {"partition": number, "message": message}
             for number, message in sorted(search.unavailable.items())
@@ -55,27 +57,27 @@ async def search_records(call: Call) -> dict[str, Any]:
     }
 
 
-def matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], bool]:
+def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], bool]:
     """Return a function that finds a text in a record and in its decoded parts, in any case."""
     # In JSON, quotes have a backslash. The console shows a space after each colon.
     escaped = json.dumps(text, ensure_ascii=False)[1:-1]
     forms = dict.fromkeys(
-        each.casefold() for each in (text, escaped, text.replace('": ', '":'))
+        form.casefold() for form in (text, escaped, text.replace('": ', '":'))
     )
 
     def matches(record: DecodedRecord, decoded: dict[str, Any]) -> bool:
         texts = [
-            (decoded.get("decoded_key") or {}).get("json") or _text(record.key),
-            (decoded.get("decoded_value") or {}).get("json") or _text(record.value),
-            *(f"{name}={_text(value)}" for name, value in record.headers),
+            (decoded.get("decoded_key") or {}).get("json") or _searchable_text(record.key),
+            (decoded.get("decoded_value") or {}).get("json") or _searchable_text(record.value),
+            *(f"{name}={_searchable_text(value)}" for name, value in record.headers),
         ]
         whole = "\0".join(texts).casefold()
-        return any(each in whole for each in forms)
+        return any(form in whole for form in forms)
 
     return matches if text else lambda *_: True
 
 
-def _text(data: bytes | None) -> str:
+def _searchable_text(data: bytes | None) -> str:
     text = "" if data is None else data.decode(errors="replace")
     if "\\u" in text:  # many producers write JSON in ASCII
         with suppress(ValueError, RecursionError):
@@ -83,12 +85,12 @@ def _text(data: bytes | None) -> str:
     return text
 
 
-def _size(record: DecodedRecord) -> int:
+def _record_size(record: DecodedRecord) -> int:
     headers = sum(len(name) + len(value or b"") for name, value in record.headers)
     return len(record.key or b"") + len(record.value or b"") + headers
 
 
-def _ranges(spans: dict[int, tuple[int, int]]) -> list[dict[str, int]]:
+def _describe_ranges(spans: dict[int, tuple[int, int]]) -> list[dict[str, int]]:
     return [
         {"partition": number, "start_offset": start, "end_offset": end}
         for number, (start, end) in sorted(spans.items())
@@ -113,7 +115,7 @@ class _Search:
         self.spans: dict[int, tuple[int, int]] = {}
         self.remaining: dict[int, tuple[int, int]] = {}
         self.unavailable: dict[int, str] = {}
-        self.found: list[dict[str, Any]] = []
+        self.results: list[dict[str, Any]] = []
         self.searched = 0
 
     async def open(self) -> None:
@@ -128,30 +130,33 @@ class _Search:
                 for number in partitions_of(cluster, topic, body.partition)
             ]
         brokers = cluster.overview(with_topics=False).brokers
-        stopped = {each.id: each.condition for each in brokers if each.condition != "up"}
-        for each in ranges:
-            number = each.partition
+        stopped = {
+            broker.id: broker.condition for broker in brokers if broker.condition != "up"
+        }
+        for offset_range in ranges:
+            number = offset_range.partition
             if (leader := cluster.leader(topic, number)) in stopped:
                 self.unavailable[number] = f"its leader, broker {leader}, is {stopped[leader]}"
                 continue
             reader = PartitionReader(cluster, TopicPartition(topic, number), body.isolation)
             self._readers[number] = reader
-            with self._leaving_out(number):
-                self.remaining[number] = await self._offsets(reader, each)
-                reader.select(*self.remaining[number])
-            if number in self.remaining and not await self._advance(number):
+            with self._skip_partition_on_error(number):
+                self.remaining[number] = await self._offsets_to_search(reader, offset_range)
+                reader.set_range(*self.remaining[number])
+            if number in self.remaining and not await self._queue_next_record(number):
                 self.remaining.pop(number, None)
             await asyncio.sleep(0)
 
-    async def _offsets(
+    async def _offsets_to_search(
         self, reader: PartitionReader, given: OffsetRangeBody
     ) -> tuple[int, int]:
         body = self._body
-        start, end = self.spans[given.partition] = await reader.span()
+        start, end = self.spans[given.partition] = await reader.offset_range()
         # Backward, the record at the given offset or time is the last one of the range.
-        edge = None if body.offset is None else body.offset + self._backward
+        shift = 1 if self._backward else 0
+        edge = None if body.offset is None else body.offset + shift
         if body.timestamp_ms is not None:
-            edge = await reader.offset_at(body.timestamp_ms + self._backward)
+            edge = await reader.offset_at(body.timestamp_ms + shift)
             edge = end if edge is None else edge
         if edge is not None:
             return (start, min(end, edge)) if self._backward else (max(start, edge), end)
@@ -159,33 +164,33 @@ class _Search:
         return max(start, given.start_offset), min(end, given_end)
 
     @contextmanager
-    def _leaving_out(self, number: int) -> Iterator[None]:
+    def _skip_partition_on_error(self, number: int) -> Iterator[None]:
         try:
             yield
         except KafkaError as error:
             self.unavailable[number] = str(error)
             self.remaining.pop(number, None)
 
-    async def _advance(self, number: int) -> bool:
+    async def _queue_next_record(self, number: int) -> bool:
         """Queue the next record of a partition; return False if it has none."""
         reader = self._readers[number]
         if not reader.records:
-            with self._leaving_out(number):
-                await reader.fill(backward=self._backward)
+            with self._skip_partition_on_error(number):
+                await reader.fill_buffer(backward=self._backward)
         if reader.records:
             sign = -1 if self._backward else 1
             heapq.heappush(self._heads, (sign * reader.records[0].timestamp_ms, number))
         return bool(reader.records)
 
-    async def _next(self, most: int) -> list[tuple[int, DecodedRecord, bool]]:
+    async def _take_next_records(self, most: int) -> list[tuple[int, DecodedRecord, bool]]:
         """Return the next records, each with its partition and whether another one follows."""
         taken: list[tuple[int, DecodedRecord, bool]] = []
         size = 0
         while self._heads and len(taken) < most and size < _DECODED_BYTES:
             _, number = heapq.heappop(self._heads)
             record = self._readers[number].records.popleft()
-            taken.append((number, record, await self._advance(number)))
-            size += _size(record)
+            taken.append((number, record, await self._queue_next_record(number)))
+            size += _record_size(record)
             if len(taken) % _STEP_RECORDS == 0:
                 await asyncio.sleep(0)
         return taken
@@ -193,22 +198,26 @@ class _Search:
     async def run(self) -> None:
         """Search until the response is full, or the slice or the offsets end."""
         body = self._body
-        matches = matcher(self._body.text)
+        matches = build_text_matcher(self._body.text)
         searched_bytes = found_bytes = 0
         now = asyncio.get_running_loop().time
         deadline = now() + SLICE_SECONDS
         while self._heads and self.searched < SLICE_RECORDS and searched_bytes < SLICE_BYTES:
-            taken = await self._next(_DECODED_RECORDS if body.text else body.limit)
+            taken = await self._take_next_records(_DECODED_RECORDS if body.text else body.limit)
             decoded: list[dict[str, Any]] = [{}] * len(taken)
             if body.decode:
-                decoded = await self._call.server.schemas.decoded([each[1] for each in taken])
+                decoded = await self._call.server.schemas.decode_records(
+                    [entry[1] for entry in taken]
+                )
             for (number, record, has_more), parts in zip(taken, decoded, strict=True):
-                self._pass(number, record.offset, has_more=has_more)
-                searched_bytes += _size(record)
+                self._mark_searched(number, record.offset, has_more=has_more)
+                searched_bytes += _record_size(record)
                 if matches(record, parts):
-                    self.found.append({"partition": number, **record_shape(record), **parts})
-                    found_bytes += _size(record)
-                    if len(self.found) == body.limit or found_bytes >= RESPONSE_BYTES:
+                    self.results.append(
+                        {"partition": number, **describe_record(record), **parts}
+                    )
+                    found_bytes += _record_size(record)
+                    if len(self.results) == body.limit or found_bytes >= RESPONSE_BYTES:
                         return
                 if self.searched % _STEP_RECORDS == 0:
                     await asyncio.sleep(0)
@@ -216,7 +225,7 @@ class _Search:
                 return
             await asyncio.sleep(0)
 
-    def _pass(self, number: int, offset: int, *, has_more: bool) -> None:
+    def _mark_searched(self, number: int, offset: int, *, has_more: bool) -> None:
         self.searched += 1
         if not has_more:
             self.remaining.pop(number, None)

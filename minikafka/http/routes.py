@@ -21,7 +21,7 @@ from minikafka.cluster.exposed_methods import verb_of
 from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.feed import Feed
-from minikafka.http.fields import checked_text
+from minikafka.http.fields import parse_url_parameter
 from minikafka.http.lag_history import LagHistory
 from minikafka.http.structs import Fields, Id, Positive, about
 
@@ -80,7 +80,7 @@ class Route:
     @cached_property
     def parameters(self) -> dict[str, FieldInfo]:
         """The parameters of the query, by name."""
-        return {each.name: each for each in fields(self.query)}
+        return {parameter.name: parameter for parameter in fields(self.query)}
 
     @property
     def path_parameters(self) -> dict[str, Any]:
@@ -92,13 +92,13 @@ class Route:
         """Return the path parameters as text, or None if the path does not match."""
         if len(segments) != len(self.segments):
             return None
-        found = {}
+        parameters = {}
         for ours, given in zip(self.segments, segments, strict=True):
             if ours.startswith("{"):
-                found[ours[1:-1]] = given
+                parameters[ours[1:-1]] = given
             elif ours != given:
                 return None
-        return found
+        return parameters
 
 
 def find_route(
@@ -142,7 +142,7 @@ def read_parameters(
         HttpError: 400, a parameter is invalid, missing, unknown or repeated.
     """
     given = {
-        name: checked_text(texts[name], kind, name)
+        name: parse_url_parameter(texts[name], kind, name)
         for name, kind in route.path_parameters.items()
     }
     for name, text in query:
@@ -152,7 +152,7 @@ def read_parameters(
             known = ", ".join(route.parameters) or "none"
             message = f"the query parameter {name!a} is {problem}; known are: {known}"
             raise bad_request(message)
-        given[name] = checked_text(text, member.type, name)
+        given[name] = parse_url_parameter(text, member.type, name)
     for name, member in route.parameters.items():
         if name not in given:
             if member.required:

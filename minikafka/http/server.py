@@ -36,7 +36,7 @@ class HttpServer:
     """Serves the HTTP API and the console of a running cluster, in the cluster's event loop.
 
     Use it as an async context manager, or call `start` and `close`. Close it before the
-    cluster. A synchronous `Cluster` closes it, and `with` works, too.
+    cluster. With a synchronous `Cluster`, use `with`, or let the cluster close the server.
 
     Args:
         cluster: an `AsyncCluster` or a `Cluster`.
@@ -50,7 +50,7 @@ class HttpServer:
             ports are published on this machine only.
 
     Raises:
-        TypeError: `cluster` is no cluster.
+        TypeError: `cluster` is not a cluster.
         ValueError: the host needs a token, or the token is empty.
     """
 
@@ -74,7 +74,7 @@ class HttpServer:
         if isinstance(cluster, AsyncCluster):
             self._cluster = cluster
         else:
-            self._cluster, self._thread = _inner(cluster)
+            self._cluster, self._thread = _unwrap_sync_cluster(cluster)
         self._host = host
         self._port = port
         # A token from a file often ends with a newline, which no header can have.
@@ -96,7 +96,7 @@ class HttpServer:
         return f"http://{address_text(reachable_host(self._host), self._port)}"
 
     async def start(self, port: int | None = None) -> None:
-        """Start to listen.
+        """Start listening.
 
         Args:
             port: replaces the port given to the constructor.
@@ -104,29 +104,29 @@ class HttpServer:
         Raises:
             OSError: the port is in use.
         """
-        await self._in_loop(self._start(port))
+        await self._run_in_cluster_loop(self._start(port))
 
     async def _start(self, port: int | None = None) -> None:
         self._port = self._port if port is None else port
-        self._listener = await listen(self._protocol, self._host, self._port)
+        self._listener = await listen(self._create_protocol, self._host, self._port)
         self._port = self._listener.sockets[0].getsockname()[1]
         if self._thread is not None:
             self._thread.before_close(self._close)
 
     async def preload(self) -> None:
-        """Import the modules of the first request; brokers can run between the imports."""
-        await self._in_loop(self._preload())
+        """Import aiohttp now, so that the first request does not wait for it."""
+        await self._run_in_cluster_loop(self._preload())
 
     async def _preload(self) -> None:
         for name in _IMPORTED:
             import_module(name)
             await asyncio.sleep(0)
-        self._serving()
+        self._ensure_connection_factory()
 
     async def close(self) -> None:
-        """Close all connections and the port; may be called again."""
+        """Close the port and all connections. Calling this again has no effect."""
         if self._thread is None or self._thread.running:
-            await self._in_loop(self._close())
+            await self._run_in_cluster_loop(self._close())
 
     async def _close(self) -> None:
         if self._listener is not None:
@@ -157,14 +157,14 @@ class HttpServer:
         if self._thread is not None and self._thread.running:
             self._thread.run(self._close())
 
-    async def _in_loop(self, work: Coroutine[None, None, None]) -> None:
+    async def _run_in_cluster_loop(self, work: Coroutine[None, None, None]) -> None:
         """Run `work` in the event loop of the cluster."""
         if self._thread is None:
             await work
         else:
             await self._thread.run_from_loop(work)
 
-    def _serving(self) -> ConnectionFactory:
+    def _ensure_connection_factory(self) -> ConnectionFactory:
         if self._server is None:
             from minikafka.broker.net.http.connections import ConnectionFactory
             from minikafka.http.app import App, error_response
@@ -183,11 +183,11 @@ class HttpServer:
             )
         return self._server
 
-    def _protocol(self) -> asyncio.BaseProtocol:
-        return self._serving().protocol()
+    def _create_protocol(self) -> asyncio.BaseProtocol:
+        return self._ensure_connection_factory().protocol()
 
 
-def _inner(cluster: object) -> tuple[AsyncCluster, LoopThread]:
+def _unwrap_sync_cluster(cluster: object) -> tuple[AsyncCluster, LoopThread]:
     """Return the `AsyncCluster` and the loop thread of a synchronous `Cluster`."""
     from minikafka.cluster.sync import Cluster, parts_of
 

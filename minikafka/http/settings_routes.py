@@ -31,24 +31,24 @@ _SOURCES = {
 
 async def get_configs(call: Call) -> dict[str, Any]:
     """Return all configs of a topic or a broker, sorted by name."""
-    admin, resource = _resource(call)
+    admin, resource = _admin_and_config_resource(call)
     return {
         "configs": [
             {
-                "name": each.name,
-                "value": each.value,
-                "source": _SOURCES.get(each.config_source, "UNKNOWN"),
-                "read_only": each.read_only,
-                "sensitive": each.is_sensitive,
+                "name": config.name,
+                "value": config.value,
+                "source": _SOURCES.get(config.config_source, "UNKNOWN"),
+                "read_only": config.read_only,
+                "sensitive": config.is_sensitive,
             }
-            for each in await admin.describe_configs(resource)
+            for config in await admin.describe_configs(resource)
         ]
     }
 
 
 async def change_configs(call: Call) -> dict[str, Any]:
     """Set or remove configs of a topic or a broker; return all of its configs."""
-    admin, resource = _resource(call)
+    admin, resource = _admin_and_config_resource(call)
     before = await get_configs(call)
     changes = {
         name: None if value is None else config_text(value)
@@ -76,7 +76,7 @@ async def get_acls(call: Call) -> dict[str, Any]:
     }
     try:
         answer = await ask_broker(
-            call.cluster, _any_broker(call), ApiKey.DESCRIBE_ACLS, 3, everything
+            call.cluster, _pick_running_broker(call), ApiKey.DESCRIBE_ACLS, 3, everything
         )
     except KafkaError as error:
         if error.code != ErrorCode.SECURITY_DISABLED:
@@ -105,22 +105,24 @@ async def get_subjects(call: Call) -> dict[str, Any]:
 
 async def get_schema(call: Call) -> dict[str, Any]:
     """Return a version of a subject."""
-    found = await call.server.schemas.version(call.given["subject"], call.given["version"])
+    schema = await call.server.schemas.version(call.given["subject"], call.given["version"])
     return {
-        "subject": found.subject,
-        "version": found.version,
-        "id": found.id,
-        "type": found.schema_type,
-        "schema": found.schema,
-        "references": to_builtins(found.references),
+        "subject": schema.subject,
+        "version": schema.version,
+        "id": schema.id,
+        "type": schema.schema_type,
+        "schema": schema.schema,
+        "references": to_builtins(schema.references),
     }
 
 
-def _resource(call: Call) -> tuple[AdminClient, str | int]:
+def _admin_and_config_resource(call: Call) -> tuple[AdminClient, str | int]:
     """Return a client that asks only brokers that are up, and the topic or broker in the path."""
 
     async def send(broker: int | None, key: ApiKey, shape: Shape, _: int | None) -> Any:
-        return await ask_broker(call.cluster, _any_broker(call, broker), key, key.max, shape)
+        return await ask_broker(
+            call.cluster, _pick_running_broker(call, broker), key, key.max, shape
+        )
 
     if "topic" in call.given:
         call.cluster.leader(call.given["topic"], 0)  # raises the error for an unknown topic
@@ -131,11 +133,13 @@ def _resource(call: Call) -> tuple[AdminClient, str | int]:
     return AdminClient(send), broker
 
 
-def _any_broker(call: Call, only: int | None = None) -> int:
+def _pick_running_broker(call: Call, only: int | None = None) -> int:
     """Return a broker that is up; the controller has the newest metadata."""
     state = call.cluster.overview(with_topics=False)
     up = [
-        each.id for each in state.brokers if each.condition == "up" and only in (None, each.id)
+        broker.id
+        for broker in state.brokers
+        if broker.condition == "up" and only in (None, broker.id)
     ]
     if not up:
         problem = "no broker is up" if only is None else f"broker {only} is not up"

@@ -310,7 +310,7 @@ FaultBody = defstruct(
     [
         ("id", Count),
         ("fired", Annotated[Count, about("Number of requests that it has changed.")]),
-        *((each.name, each.type) for each in fields(NewFaultBody)),
+        *((rule_field.name, rule_field.type) for rule_field in fields(NewFaultBody)),
     ],
     bases=(Fields,),
 )
@@ -504,7 +504,7 @@ class SearchBody(Fields):
         if self.ranges is not None:
             if (self.partition, self.offset, self.timestamp_ms) != (None, None, None):
                 raise ValueError("with ranges, leave out partition, offset and timestamp_ms")
-            if len({each.partition for each in self.ranges}) < len(self.ranges):
+            if len({offsets.partition for offsets in self.ranges}) < len(self.ranges):
                 raise ValueError("give only one range for each partition")
 
 

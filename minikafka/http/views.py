@@ -24,33 +24,35 @@ _PARTITIONS_AT_ONCE = 20
 async def get_cluster(call: Call) -> dict[str, Any]:
     """Return the cluster's id, controller, brokers and counts of partitions."""
     state = call.cluster.overview()
-    partitions = [each for topic in state.topics.values() for each in topic.partitions]
+    partitions = [
+        partition for topic in state.topics.values() for partition in topic.partitions
+    ]
     return {
         "cluster_id": state.cluster_id,
         "bootstrap_servers": call.cluster.bootstrap_servers,
         "schema_registry_url": registry_of(call.cluster).url,
         "controller": state.controller,
         "metadata_offset": state.metadata_offset,
-        "brokers": [each.id for each in state.brokers],
-        "brokers_up": [each.id for each in state.brokers if each.condition == "up"],
+        "brokers": [broker.id for broker in state.brokers],
+        "brokers_up": [broker.id for broker in state.brokers if broker.condition == "up"],
         "topics": len(state.topics),
         "partitions": len(partitions),
-        "leaderless_partitions": sum(each.leader is None for each in partitions),
+        "leaderless_partitions": sum(partition.leader is None for partition in partitions),
         "under_replicated_partitions": sum(
-            len(each.isr) < len(each.replicas) for each in partitions
+            len(partition.isr) < len(partition.replicas) for partition in partitions
         ),
     }
 
 
 async def get_brokers(call: Call) -> dict[str, Any]:
     """Return all brokers."""
-    return {"brokers": _brokers(call.cluster.overview())}
+    return {"brokers": _describe_brokers(call.cluster.overview())}
 
 
 async def get_broker(call: Call) -> dict[str, Any]:
     """Return one broker."""
     wanted = call.given["broker"]
-    for shape in _brokers(call.cluster.overview()):
+    for shape in _describe_brokers(call.cluster.overview()):
         if shape["id"] == wanted:
             return shape
     raise unknown_broker(wanted, call.cluster.brokers)
@@ -58,7 +60,7 @@ async def get_broker(call: Call) -> dict[str, Any]:
 
 async def get_topics(call: Call) -> dict[str, Any]:
     """Return the topics, with or without internal ones."""
-    state = _known(call.cluster.overview())
+    state = _require_metadata(call.cluster.overview())
     return {
         "topics": [
             {
@@ -67,7 +69,7 @@ async def get_topics(call: Call) -> dict[str, Any]:
                 "internal": topic.internal,
                 "partitions": len(topic.partitions),
                 "replication_factor": max(
-                    (len(each.replicas) for each in topic.partitions), default=0
+                    (len(partition.replicas) for partition in topic.partitions), default=0
                 ),
             }
             for topic in state.topics.values()
@@ -79,17 +81,17 @@ async def get_topics(call: Call) -> dict[str, Any]:
 async def get_topic(call: Call) -> dict[str, Any]:
     """Return one topic, with its partitions and their replicas."""
     name = call.given["topic"]
-    topic = _known(call.cluster.overview()).topics.get(name)
+    topic = _require_metadata(call.cluster.overview()).topics.get(name)
     if topic is None:
         message = f"there is no topic {name!a}; GET /v1/topics lists the topics"
         raise HttpError(NOT_FOUND, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
-    return topic_shape(topic)
+    return describe_topic(topic)
 
 
 async def get_groups(call: Call) -> dict[str, Any]:
     """Return the groups of all kinds, with members, committed offsets and lag."""
-    found, unanswered = await groups_of(call.cluster)
-    return {"groups": found, "unanswered": unanswered}
+    groups, unanswered = await groups_of(call.cluster)
+    return {"groups": groups, "unanswered": unanswered}
 
 
 async def get_lag(call: Call) -> dict[str, Any]:
@@ -99,15 +101,15 @@ async def get_lag(call: Call) -> dict[str, Any]:
 
 async def get_transactions(call: Call) -> dict[str, Any]:
     """Return the transactional ids with their state at the coordinator."""
-    found, unanswered = await transactions_of(call.cluster)
-    return {"transactions": found, "unanswered": unanswered}
+    transactions, unanswered = await transactions_of(call.cluster)
+    return {"transactions": transactions, "unanswered": unanswered}
 
 
 async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
     """Return the content type and the text for Prometheus, in parts."""
-    found, _ = await groups_of(call.cluster, members=False)
+    groups, _ = await groups_of(call.cluster, members=False)
     cluster = call.cluster
-    metrics = Metrics(cluster.overview(with_topics=False), found, call.server.answered)
+    metrics = Metrics(cluster.overview(with_topics=False), groups, call.server.answered)
     brokers = brokers_of(cluster)
     for broker, node in sorted(brokers.nodes.items()):
         quotas = node.broker.quotas
@@ -141,18 +143,18 @@ def partitions_of(cluster: AsyncCluster, topic: str, only: int | None) -> list[i
     return numbers
 
 
-def topic_shape(topic: TopicState) -> dict[str, Any]:
+def describe_topic(topic: TopicState) -> dict[str, Any]:
     """Return a topic as in responses."""
     return {
         "name": topic.name,
         "topic_id": topic.topic_id,
         "internal": topic.internal,
         "config": dict(topic.config),
-        "partitions": [_partition(topic, each) for each in topic.partitions],
+        "partitions": [_describe_partition(topic, partition) for partition in topic.partitions],
     }
 
 
-def _known(state: Overview) -> Overview:
+def _require_metadata(state: Overview) -> Overview:
     """Return the overview; raise an error if no broker is up, because it then has no topics."""
     if state.metadata_offset < 0:
         message = "all brokers are down; POST /v1/brokers/{broker}/restart starts one"
@@ -160,24 +162,26 @@ def _known(state: Overview) -> Overview:
     return state
 
 
-def _brokers(state: Overview) -> list[dict[str, Any]]:
-    leaders = [each.leader for topic in state.topics.values() for each in topic.partitions]
+def _describe_brokers(state: Overview) -> list[dict[str, Any]]:
+    leaders = [
+        partition.leader for topic in state.topics.values() for partition in topic.partitions
+    ]
     return [
         {
-            "id": each.id,
-            "state": each.condition,
-            "fenced": each.fenced,
-            "controller": each.id == state.controller,
-            "host": each.host,
-            "port": each.port,
-            "rack": each.rack,
-            "leads": leaders.count(each.id),
+            "id": broker.id,
+            "state": broker.condition,
+            "fenced": broker.fenced,
+            "controller": broker.id == state.controller,
+            "host": broker.host,
+            "port": broker.port,
+            "rack": broker.rack,
+            "leads": leaders.count(broker.id),
         }
-        for each in state.brokers
+        for broker in state.brokers
     ]
 
 
-def _partition(topic: TopicState, state: PartitionState) -> dict[str, Any]:
+def _describe_partition(topic: TopicState, state: PartitionState) -> dict[str, Any]:
     log_bytes = topic.log_bytes[state.partition]
     return {
         "partition": state.partition,

@@ -10,7 +10,7 @@ import aiokafka
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.http.fields import checked
+from minikafka.http.fields import validate_value
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, Api, api_of, serving
 
@@ -22,7 +22,7 @@ def fits(answer: Answer, route_name: str) -> Any:
     """Return the value of an answer, which is what the description says."""
     (route,) = [each for each in ROUTES if each.name == route_name]
     assert answer.status == route.status, answer.value
-    checked(answer.value, route.answer, "the answer")
+    validate_value(answer.value, route.answer, "the answer")
     assert set(answer.value) == set(route.answer.__struct_fields__)
     return answer.value
 

@@ -6,7 +6,7 @@ from urllib.error import HTTPError
 import pytest
 
 from minikafka import Cluster, Record
-from minikafka.http.fields import checked
+from minikafka.http.fields import validate_value
 from minikafka.http.server import HttpServer
 from minikafka.http.structs import FetchedBody
 from tests.clients.test_schema_registry import avro, context, json_schema, protobuf, registry
@@ -50,7 +50,7 @@ def shown(served, topic, records):
     kafka.create_topic(topic)
     kafka.client().produce(topic, 0, records)
     found = ask(f"{url}/v1/topics/{topic}/partitions/0/records?offset=0&decode=true")
-    checked(found, FetchedBody, "the response")
+    validate_value(found, FetchedBody, "the response")
     return found["records"]
 
 

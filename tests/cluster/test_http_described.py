@@ -13,7 +13,7 @@ import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
-from minikafka.http.fields import checked
+from minikafka.http.fields import validate_value
 from minikafka.http.openapi import describe_api
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, Api, serving
@@ -134,7 +134,7 @@ def check(operation: Mapping[str, Any], answer: Answer) -> None:
     assert str(answer.status) in operation["responses"], (name, answer.status, answer.value)
     assert answer.status != 500
     if answer.status < 400 and ANSWERS[name] is not None:
-        checked(answer.value, ANSWERS[name], f"the response of {name}")
+        validate_value(answer.value, ANSWERS[name], f"the response of {name}")
     if answer.status >= 400:
         assert answer.error[0] == answer.status
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka import ErrorCode, KafkaError
-from minikafka.http.fields import checked
+from minikafka.http.fields import validate_value
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, serving
 
@@ -14,7 +14,7 @@ def fits(answer: Answer, route_name: str) -> None:
     """Check an answer against its description."""
     (route,) = [each for each in ROUTES if each.name == route_name]
     assert answer.status == route.status, answer.value
-    checked(answer.value, route.answer, "the answer")
+    validate_value(answer.value, route.answer, "the answer")
 
 
 async def test_fault_rule_added_over_http_fires_and_is_listed() -> None:

@@ -12,7 +12,7 @@ import pytest
 
 from minikafka import Record
 from minikafka.http import partition_reader, record_search
-from minikafka.http.fields import checked
+from minikafka.http.fields import validate_value
 from minikafka.http.structs import FoundBody
 from tests.support.http_api import Api, serving
 
@@ -24,7 +24,7 @@ async def searched(api: Api, **body: Any) -> list[dict[str, Any]]:
     found = []
     while True:
         answer = await api.post(PATH, body)
-        checked(answer.value, FoundBody, "the response")
+        validate_value(answer.value, FoundBody, "the response")
         found += answer.value["records"]
         if not answer.value["remaining"]:
             return found

@@ -13,7 +13,7 @@ import pytest
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.steps import run_all_steps
-from minikafka.http.changes import change_steps, offsets_event
+from minikafka.http.changes import diff_overviews, offsets_event
 from tests.house.tree import ROOT
 
 MODEL = ROOT / "minikafka" / "http" / "console" / "model.js"
@@ -100,7 +100,7 @@ def test_console_model_applies_server_events() -> None:
     topic = TopicState("orders", "id", False, {}, (partition,), ({},))
     before = Overview("c", None, 1, brokers, {}, 0)
     now = Overview("c", 2, 2, brokers, {"orders": topic}, 0)
-    told = [*run_all_steps(change_steps(before, now)), offsets_event(before, now)]
+    told = [*run_all_steps(diff_overviews(before, now)), offsets_event(before, now)]
     events = [(each.kind, {"time_ms": 0, **each.data}) for each in told if each is not None]
     state = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
         [leader, leaderEpoch, replicas, isr, highWatermark, underReplicated])(
@@ -109,7 +109,7 @@ def test_console_model_applies_server_events() -> None:
     assert after(events, "[model.controller, model.leads(1)]") == [2, 1]
     gone = [
         (each.kind, {"time_ms": 1, **each.data})
-        for each in run_all_steps(change_steps(now, before))
+        for each in run_all_steps(diff_overviews(now, before))
     ]
     assert after([*events, *gone], "model.topicNames()") == []
 

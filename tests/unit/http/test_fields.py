@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Blob, checked, checked_text
+from minikafka.http.fields import Blob, parse_url_parameter, validate_value
 from minikafka.http.route_table import ROUTES
 from minikafka.http.structs import (
     AdvanceBody,
@@ -38,7 +38,7 @@ class Word(Fields, tag="word"):
 def refusal(value: object, kind: Any) -> str:
     """Return the message for an invalid value, which is one short line of ASCII."""
     with pytest.raises(HttpError) as caught:
-        checked(value, kind, "it")
+        validate_value(value, kind, "it")
     message = caught.value.message
     assert caught.value.status == 400
     assert message.isprintable()
@@ -53,7 +53,7 @@ def refusal(value: object, kind: Any) -> str:
 )
 def test_bytes_field_accepts_binary_text_or_base64(value: object, read: object) -> None:
     """A string is UTF-8, and not Base64 as in msgspec."""
-    assert checked(value, Blob | None, "it") == read
+    assert validate_value(value, Blob | None, "it") == read
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_other_forms_of_bytes_are_refused(value: object) -> None:
 @pytest.mark.parametrize(("given", "acks"), [(1, 1), ("-1", -1), ("0", 0), (" ALL", -1)])
 def test_acks_is_a_number_or_a_text(given: object, acks: int) -> None:
     """Missing fields have their defaults."""
-    body = checked({"records": [{}], "acks": given}, NewRecordsBody, "it")
+    body = validate_value({"records": [{}], "acks": given}, NewRecordsBody, "it")
     assert (body.acks, body.timeout_ms, body.records[0].headers) == (acks, 30_000, [])
 
 
@@ -122,7 +122,7 @@ def test_error_names_the_field_the_problem_and_the_fix(
 )
 def test_text_of_a_url_is_read_as_its_type(kind: Any, text: str, read: object) -> None:
     """Parameters in a URL are strings."""
-    assert checked_text(text, kind, "it") == read
+    assert parse_url_parameter(text, kind, "it") == read
 
 
 @pytest.mark.parametrize(
@@ -131,4 +131,4 @@ def test_text_of_a_url_is_read_as_its_type(kind: Any, text: str, read: object) -
 def test_number_in_a_url_is_decimal_digits(text: str) -> None:
     """`int` and msgspec accept more formats than the API."""
     with pytest.raises(HttpError):
-        checked_text(text, Count | None, "it")
+        parse_url_parameter(text, Count | None, "it")

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Blob, checked
-from minikafka.http.media import Media, decode, encode, media_asked_for, media_of
+from minikafka.http.fields import Blob, validate_value
+from minikafka.http.media import Media, decode, encode, media_of, negotiate_media
 
 BOTH: tuple[Media, Media] = ("json", "msgpack")
 
@@ -28,7 +28,7 @@ BOTH: tuple[Media, Media] = ("json", "msgpack")
     ],
 )
 def test_response_format_follows_the_accept_header(accept: str | None, media: Media) -> None:
-    assert media_asked_for(accept) == media
+    assert negotiate_media(accept) == media
 
 
 @pytest.mark.parametrize(
@@ -36,7 +36,7 @@ def test_response_format_follows_the_accept_header(accept: str | None, media: Me
 )
 def test_unsupported_accept_header_gets_406(accept: str) -> None:
     with pytest.raises(HttpError) as caught:
-        media_asked_for(accept)
+        negotiate_media(accept)
     assert caught.value.status == 406
 
 
@@ -52,7 +52,7 @@ def test_body_in_another_type_gets_415(content_type: str) -> None:
 
 @given(data=st.none() | st.binary(), media=st.sampled_from(BOTH))
 def test_bytes_round_trip_in_json_and_msgpack(data: bytes | None, media: Media) -> None:
-    assert checked(decode(encode(data, media), media), Blob | None, "v") == data
+    assert validate_value(decode(encode(data, media), media), Blob | None, "v") == data
 
 
 @given(body=st.binary(max_size=60), media=st.sampled_from(BOTH))

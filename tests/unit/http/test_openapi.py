@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.http.openapi import describe_api, statuses
+from minikafka.http.openapi import describe_api, possible_statuses
 from minikafka.http.route_table import ROUTES
 
 DOCUMENT = describe_api(ROUTES)
@@ -51,7 +51,7 @@ def test_operation_documents_its_parameters_statuses_and_formats(route: Any) -> 
     in_path = [each["name"] for each in operation["parameters"] if each["in"] == "path"]
     assert all(f"{{{name}}}" in route.path for name in in_path)
     assert len(in_path) == route.path.count("{")
-    assert list(operation["responses"]) == [str(status) for status in statuses(route)]
+    assert list(operation["responses"]) == [str(status) for status in possible_statuses(route)]
     assert all(each["description"] for each in operation["responses"].values())
     assert operation["summary"].endswith(".")
     if route.kind == "data":
