@@ -68,7 +68,7 @@ class ApplicationCheck:
             sys.path.insert(0, options.folder)  # for the workers
         try:
             self._progress.advance("without faults", 0)
-            given = self._setup["input"] = self._input()
+            given = self._setup["input"] = self._build_input()
             calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
             self._baseline = baseline_of(options, list(given.topics), calm)
             self._setup["baseline"] = self._baseline
@@ -80,12 +80,15 @@ class ApplicationCheck:
             if options.seed is not None:
                 return verdict
             return replace(
-                verdict, findings=[self._with_trial(each) for each in verdict.findings]
+                verdict,
+                findings=[
+                    self._try_preventive_settings(finding) for finding in verdict.findings
+                ],
             )
         except (JobRefused, WorkerFailed) as error:
             raise CheckImpossible(str(error)) from error
 
-    def _reports(
+    def _run_in_workers(
         self, function: str, seeds: Sequence[int], **more: object
     ) -> Generator[Report]:
         setup = msgspec.to_builtins({**self._setup, **more})
@@ -101,7 +104,7 @@ class ApplicationCheck:
         self, function: str, seeds: Sequence[int], kind: type[T]
     ) -> list[T]:
         """Run the application without faults; return the data of the reports."""
-        reports = sorted(self._reports(function, seeds), key=lambda report: report.seed)
+        reports = sorted(self._run_in_workers(function, seeds), key=lambda report: report.seed)
         for report in reports:
             if not report.ok:
                 raise CheckImpossible(
@@ -110,11 +113,11 @@ class ApplicationCheck:
                 )
         return [msgspec.json.decode(report.text, type=kind) for report in reports]
 
-    def _input(self) -> CheckInput:
+    def _build_input(self) -> CheckInput:
         options = self._options
         sources = input_sources(options)
         topics = options.topics
-        if not topics and not (sources and all(each.topic for each in sources)):
+        if not topics and not (sources and all(source.topic for source in sources)):
             (names,) = self._run_without_faults("input_topics", [0], list[str])
             topics = dict.fromkeys(names, PARTITIONS)
             if not topics:
@@ -131,49 +134,53 @@ class ApplicationCheck:
         broken = self._broken
         causes: set[tuple[str, str]] = set()
         new_at = 0
-        with closing(self._reports("run_application", seeds)) as reports:
-            for report in _in_order(seeds, reports):
+        with closing(self._run_in_workers("run_application", seeds)) as reports:
+            for report in _in_seed_order(seeds, reports):
                 self._progress.advance("with faults", 1)
                 if not report.ok:
                     broken.append(f"seed {report.seed} has no verdict: {_last_line(report)}")
                     continue
                 outcome = msgspec.json.decode(report.text, type=RunOutcome)
                 runs.append(JudgedRun(report.seed, outcome.faults, outcome.findings))
-                found = {
-                    (e.anomaly, e.cause)
-                    for e in outcome.findings
-                    if not e.is_accepted(self._options.accepted_repeats)
+                run_causes = {
+                    (finding.anomaly, finding.cause)
+                    for finding in outcome.findings
+                    if not finding.is_accepted(self._options.accepted_repeats)
                 }
-                new_at = len(runs) if found - causes else new_at
-                causes |= found
+                new_at = len(runs) if run_causes - causes else new_at
+                causes |= run_causes
                 if causes and len(runs) >= new_at + ENOUGH_RUNS:
                     break
 
-    def _with_trial(self, finding: Finding) -> Finding:
+    def _try_preventive_settings(self, finding: Finding) -> Finding:
         """Return the finding, with the first settings that prevent it if there are any."""
         for settings in SETTINGS_AGAINST.get(finding.cause, ()):
             self._progress.advance("trying a setting", 0)
-            if runs := self._runs_without(finding, settings):
+            if runs := self._count_runs_without_finding(finding, settings):
                 named = ", ".join(f"{name}={value}" for name, value in settings.items())
                 return structs.replace(finding, tried=TriedCure(named, runs))
         return finding
 
-    def _runs_without(self, finding: Finding, settings: Mapping[str, object]) -> int:
+    def _count_runs_without_finding(
+        self, finding: Finding, settings: Mapping[str, object]
+    ) -> int:
         """Run seeds with other settings; return their number, or 0 if the finding recurs."""
         runs = min(TRIED_RUNS, len(self._options.seeds))
         first = finding.seeds[: (runs + 1) // 2]  # up to half are seeds with the finding
         seeds = [*first, *(seed for seed in range(runs) if seed not in first)][:runs]
-        with closing(self._reports("run_application", seeds, settings=settings)) as reports:
+        with closing(
+            self._run_in_workers("run_application", seeds, settings=settings)
+        ) as reports:
             for report in reports:
                 if not report.ok or any(
-                    each.anomaly == finding.anomaly and is_related(each.cause, finding.cause)
-                    for each in msgspec.json.decode(report.text, type=RunOutcome).findings
+                    other.anomaly == finding.anomaly and is_related(other.cause, finding.cause)
+                    for other in msgspec.json.decode(report.text, type=RunOutcome).findings
                 ):
                     return 0
         return len(seeds)
 
 
-def _in_order(seeds: Iterable[int], reports: Iterable[Report]) -> Iterator[Report]:
+def _in_seed_order(seeds: Iterable[int], reports: Iterable[Report]) -> Iterator[Report]:
     """Yield the reports in the order of the seeds.
 
     So the check ends after the same run on every machine, however long each run takes.

@@ -29,7 +29,7 @@ _DELAY_S_MAX = 0.05
 _FAULTS_MAX = 3
 _DOWN_S = (0.1, 2.0)
 _VISIT_S = (0.1, 3.0)
-_OF_PRODUCE: dict[str, tuple[str, dict[str, Any]]] = {
+_PRODUCE_FAULTS: dict[str, tuple[str, dict[str, Any]]] = {
     "lose-response": ("lost its response", {"drop": True, "after": True}),
     "refuse": ("got TOPIC_AUTHORIZATION_FAILED", {"error": "TOPIC_AUTHORIZATION_FAILED"}),
 }
@@ -75,50 +75,51 @@ class ApplicationFaults:
         self.lasting = False
         self.caused: list[str] = []
 
-    async def cause(self) -> None:
+    async def inject(self) -> None:
         """Cause one to three faults in sequence, or one broker fault with several brokers."""
         if len(self._simulation.brokers) > 1:
             await self._lose_leader()
             return
         draws = self._draws
         acts: dict[str, Callable[[], Coroutine[Any, Any, None]]] = {
-            "kill": self._kill,
-            "stop": self._stop,
+            "kill": self._kill_and_restart,
+            "stop": self._send_sigterm,
             "second-instance": self._rebalance,
         }
         if self._outputs:
-            acts |= {name: partial(self._fail, name) for name in _OF_PRODUCE}
+            acts |= {name: partial(self._fail_next_produce, name) for name in _PRODUCE_FAULTS}
+        # "kill" is listed twice, so it is twice as likely as any other fault.
         kinds = [name for name in ("kill", *acts) if name in self._allowed]
         for _ in range(draws.randint(1, _FAULTS_MAX) if kinds else 0):
             fault = acts[draws.choice(kinds)]
             # Prefer early steps, because some kinds of steps are rare.
             count = int(self._records ** draws.random())
-            await self._reached(draws.choice(self._steps), count)
+            await self._wait_for_steps(draws.choice(self._steps), count)
             await fault()
             self._simulation.faults += 1
 
-    async def _reached(self, kind: StepKind, count: int) -> None:
+    async def _wait_for_steps(self, kind: StepKind, count: int) -> None:
         """Wait until the application has made `count` more steps of a kind."""
         reached = asyncio.Event()
         with self._recorder.at_step(kind, reached.set, count):
             await reached.wait()
 
-    async def _wait_a_little(self) -> None:
+    async def _maybe_delay_fault(self) -> None:
         """Let half of the faults hit right after the step, and the others between two steps."""
         if self._draws.random() < 0.5:
             await asyncio.sleep(self._draws.uniform(0, _DELAY_S_MAX))
 
-    async def _kill(self) -> None:
+    async def _kill_and_restart(self) -> None:
         """Kill the application, and start it again."""
-        await self._wait_a_little()
+        await self._maybe_delay_fault()
         self._process.kill()
         self.caused.append(FAULTS["kill"])
         await asyncio.sleep(self._draws.uniform(*_DOWN_S))
         self._process.start()
 
-    async def _stop(self) -> None:
+    async def _send_sigterm(self) -> None:
         """Stop the application with SIGTERM. Its supervisor starts it again."""
-        await self._wait_a_little()
+        await self._maybe_delay_fault()
         self._process.stop()
         self.caused.append(FAULTS["stop"])
 
@@ -128,12 +129,12 @@ class ApplicationFaults:
         if membership is not None and membership.consumer.subscription():
             self.lasting = True
             self.caused.append(FAULTS["second-instance"])
-            await self._simulation.host("visitor").spawn(self._visit(membership))
+            await self._simulation.host("visitor").spawn(self._join_group_briefly(membership))
             self.lasting = False
 
     async def _lose_leader(self) -> None:
         """Let the leader of a partition with results fail, after some of the results."""
-        await self._reached("acknowledged", int(self._records ** self._draws.random()))
+        await self._wait_for_steps("acknowledged", int(self._records ** self._draws.random()))
         self.lasting = True
         self.caused.append(FAULTS["power"])
         topic = self._draws.choice(self._outputs)
@@ -142,12 +143,12 @@ class ApplicationFaults:
             self._simulation,
             self._draws,
             topic,
-            lambda: self._reached("acknowledged", 1),
+            lambda: self._wait_for_steps("acknowledged", 1),
         )
         self.lasting = False
         self._simulation.faults += 1
 
-    async def _visit(self, membership: Membership) -> None:
+    async def _join_group_briefly(self, membership: Membership) -> None:
         """Join the group, and leave it without having processed or committed anything."""
         visitor = AIOKafkaConsumer(
             *sorted(membership.consumer.subscription()),
@@ -163,16 +164,16 @@ class ApplicationFaults:
         self._recorder.add("rebalanced", text="the other consumer left the group")
         await visitor.stop()
 
-    async def _fail(self, name: str) -> None:
-        """Lose the response to the next produce request, or refuse it for good."""
-        what, action = _OF_PRODUCE[name]
+    async def _fail_next_produce(self, name: str) -> None:
+        """Lose the response to the next produce request, or reject it with a fatal error."""
+        what, action = _PRODUCE_FAULTS[name]
         topic = self._draws.choice(self._outputs)
 
-        def fires() -> bool:
+        def record_fault() -> bool:
             self._recorder.add("fault", text=f"a produce request to {topic} {what}")
             self.caused.append(FAULTS[name])
             return True
 
         self._simulation.cluster.faults.add(
-            FaultRule("Produce", topic=topic, times=1, when=fires, **action)
+            FaultRule("Produce", topic=topic, times=1, when=record_fault, **action)
         )

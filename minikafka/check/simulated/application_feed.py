@@ -67,10 +67,12 @@ class ApplicationFeed:
             left = list(records)
             while left:
                 count = draws.randint(1, TRANSACTION_RECORDS_MAX)
-                await self._transact(producer, left[:count], abort=draws.random() < ABORTED)
+                await self._write_transaction(
+                    producer, left[:count], abort=draws.random() < ABORTED
+                )
                 del left[:count]
 
-    async def _transact(
+    async def _write_transaction(
         self, producer: AIOKafkaProducer, records: Sequence[InputRecord], *, abort: bool
     ) -> None:
         await producer.begin_transaction()

@@ -20,74 +20,78 @@ def load_application(application: str) -> Any:
         shape = "module:function, for example shop:main"
         raise ValueError(f"APP must look like {shape}, not {application!r}")
     try:
-        found = getattr(import_module(module), name, None)
+        app = getattr(import_module(module), name, None)
     except Exception as error:
         why = error if isinstance(error, ImportError) else f"{type(error).__name__}: {error}"
         raise ValueError(f"cannot import {module}: {why}") from error
-    if found is None:
+    if app is None:
         raise ValueError(f"{module} has no function {name!r}")
-    is_async = inspect.iscoroutinefunction(found)
-    if not (is_async or _is_faststream(found) or _is_asgi(found) or _is_plain_main(found)):
+    is_async = inspect.iscoroutinefunction(app)
+    if not (is_async or _is_faststream(app) or _is_asgi(app) or _is_plain_main(app)):
         raise ValueError(
             f"{application} is not an async function, a main() without arguments, or a "
             "FastStream or ASGI app: put -- before the command that runs it"
         )
-    return found
+    return app
 
 
-def _required(function: Any) -> int:
+def _count_required_parameters(function: Any) -> int:
     parameters = inspect.signature(function).parameters.values()
     several = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
-    return sum(each.default is each.empty and each.kind not in several for each in parameters)
+    return sum(
+        parameter.default is parameter.empty and parameter.kind not in several
+        for parameter in parameters
+    )
 
 
-def _is_faststream(found: Any) -> bool:
-    return any(each.__name__ == "FastStream" for each in type(found).__mro__)
+def _is_faststream(app: Any) -> bool:
+    return any(base.__name__ == "FastStream" for base in type(app).__mro__)
 
 
-def _is_asgi(found: Any) -> bool:
-    call = found if inspect.isfunction(found) else getattr(type(found), "__call__", None)  # noqa: B004
-    return inspect.iscoroutinefunction(call) and _required(found) == 3
+def _is_asgi(app: Any) -> bool:
+    call = app if inspect.isfunction(app) else getattr(type(app), "__call__", None)  # noqa: B004
+    return inspect.iscoroutinefunction(call) and _count_required_parameters(app) == 3
 
 
-def _is_plain_main(found: Any) -> bool:
-    return inspect.isfunction(found) and not _required(found)
+def _is_plain_main(app: Any) -> bool:
+    return inspect.isfunction(app) and not _count_required_parameters(app)
 
 
-async def application_coroutine(found: Any, bootstrap: str) -> None:
+async def application_coroutine(app: Any, bootstrap: str) -> None:
     """Run an application until it ends. A function with a parameter gets the address."""
-    if _is_faststream(found):
-        await found.run()
-    elif _is_asgi(found):
-        await _lifespan(found)
-    elif not inspect.iscoroutinefunction(found):
-        await _coroutine_of(found)
+    if _is_faststream(app):
+        await app.run()
+    elif _is_asgi(app):
+        await _run_asgi_lifespan(app)
+    elif not inspect.iscoroutinefunction(app):
+        await _capture_main_coroutine(app)
     else:
-        await (found(bootstrap) if inspect.signature(found).parameters else found())
+        await (app(bootstrap) if inspect.signature(app).parameters else app())
 
 
 class _Caught(BaseException):
     """Ends a `main()` at its call of `asyncio.run`. The argument is the coroutine."""
 
 
-def _coroutine_of(main: Any) -> Coroutine[Any, Any, Any]:
+def _capture_main_coroutine(main: Any) -> Coroutine[Any, Any, Any]:
     """Return the coroutine that a function passes to `asyncio.run`; the simulation has the loop."""
 
-    def catch(coroutine: Any, **_: object) -> None:
+    def intercept_asyncio_run(coroutine: Any, **_: object) -> None:
         raise _Caught(coroutine)
 
-    original, asyncio.run = asyncio.run, catch  # type: ignore[assignment]  # for one call
+    original = asyncio.run
+    asyncio.run = intercept_asyncio_run  # type: ignore[assignment]  # for one call
     try:
         main()
     except _Caught as caught:
-        found: Coroutine[Any, Any, Any] = caught.args[0]
-        return found
+        captured: Coroutine[Any, Any, Any] = caught.args[0]
+        return captured
     finally:
         asyncio.run = original
     raise RuntimeError(f"{main.__name__}() returned without a call of asyncio.run")
 
 
-async def _lifespan(app: Any) -> None:
+async def _run_asgi_lifespan(app: Any) -> None:
     """Start an ASGI app as a server does, and shut it down when this coroutine is cancelled."""
     messages: asyncio.Queue[dict[str, str]] = asyncio.Queue()
     messages.put_nowait({"type": "lifespan.startup"})

@@ -35,7 +35,7 @@ class ApplicationProcess:
         self._application = application
         self._working: asyncio.Task[Any] | None = None
         self._ended = asyncio.Event()
-        self._how = ""
+        self._exit_reason = ""
         self._supervising = asyncio.create_task(self._supervise())
         self.start()
 
@@ -64,9 +64,11 @@ class ApplicationProcess:
         self._recorder.signalled()
         if not self._host.signal(SIGTERM):
             self._working.cancel()
-        self._host.network.loop.call_later(GRACE_S, self._insist, self._host.incarnation)
+        self._host.network.loop.call_later(
+            GRACE_S, self._restart_if_still_alive, self._host.incarnation
+        )
 
-    def _insist(self, incarnation: Incarnation) -> None:
+    def _restart_if_still_alive(self, incarnation: Incarnation) -> None:
         if incarnation.alive:
             self.kill()
             self.start()
@@ -79,19 +81,19 @@ class ApplicationProcess:
 
     async def _run(self) -> None:
         """Run the application as `asyncio.run` does, and store how it ended."""
-        how = "it returned"
+        reason = "it returned"
         try:
             await self._application()
         except asyncio.CancelledError:
-            how = ""
+            reason = ""
         except (Exception, SystemExit) as error:  # noqa: BLE001 - an application may raise anything
-            how = str(error)
+            reason = str(error)
             name = type(error).__name__
-            if name not in how:
-                how = f"{name}: {how}".rstrip(": ")
+            if name not in reason:
+                reason = f"{name}: {reason}".rstrip(": ")
         tasks = self._host.incarnation.pending_tasks()
         await end_tasks([task for task in tasks if task is not asyncio.current_task()])
-        self._how = how
+        self._exit_reason = reason
         self._ended.set()
 
     async def _supervise(self) -> None:
@@ -101,6 +103,6 @@ class ApplicationProcess:
             self._ended.clear()
             if self._host.up:
                 self._host.crash()
-                self._recorder.ended("stopped", self._how)
+                self._recorder.ended("stopped", self._exit_reason)
                 await asyncio.sleep(RESTART_S)
                 self.start()

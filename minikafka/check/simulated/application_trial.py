@@ -44,13 +44,13 @@ from minikafka.check.simulated.application_loading import (
 )
 from minikafka.check.simulated.application_process import ApplicationProcess
 from minikafka.check.simulated.client_calls import ClientCalls
-from minikafka.check.simulated.fresh_modules import fresh_module
+from minikafka.check.simulated.fresh_modules import reimport_module
 from minikafka.check.simulated.result_topics import (
     CONTROLLED_CLUSTER,
     create_topics,
     durability_settings,
 )
-from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
+from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.placeholders import address_values, expand
@@ -132,7 +132,7 @@ def check_importable(setup: Mapping[str, Any]) -> None:
         load_application(options.application or "")
 
 
-class _Lines(io.TextIOBase):
+class _LineStream(io.TextIOBase):
     """A stream that passes each line on. Log handlers that an import creates keep it."""
 
     def __init__(self) -> None:
@@ -147,27 +147,27 @@ class _Lines(io.TextIOBase):
         return len(text)
 
 
-_OUTPUT: dict[int, Any] = {1: _Lines(), 2: _Lines()}
+_OUTPUT: dict[int, Any] = {1: _LineStream(), 2: _LineStream()}
 
 
 def input_topics(
     seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
 ) -> Report:
     """Report the topics that the application's consumers subscribe to, as a JSON list."""
-    _silence()
+    _silence_loggers()
     trial = _Trial(msgspec.convert(setup, TrialSetup), seed, (), {})
-    found = list[str]()
+    topics = list[str]()
 
     async def scenario(simulation: Simulation) -> None:
-        found.extend(await trial.input_topics(simulation))
+        topics.extend(await trial.input_topics(simulation))
 
-    with trial.reading_output():
+    with trial.capture_output():
         result = run(scenario, seed=seed, brokers=1, config=CONFIG, keep_trace=False)
-    text = result.text() if result.error is not None else msgspec.json.encode(found).decode()
+    text = result.text() if result.error is not None else msgspec.json.encode(topics).decode()
     return Report(seed, result.hash, result.violations, text=text)
 
 
-def _host(simulation: Simulation, options: CheckOptions) -> Host:
+def _create_application_host(simulation: Simulation, options: CheckOptions) -> Host:
     """Return the application's host, on which the address in its code leads to broker 1."""
     host = simulation.host(short_name(options.application or ""))
     network = simulation.network
@@ -188,7 +188,7 @@ def run_application(
     Args:
         setup: a `TrialSetup` as plain values.
     """
-    _silence()
+    _silence_loggers()
     given = msgspec.convert(setup, TrialSetup)
     options = given.options
     baseline = given.baseline
@@ -200,21 +200,21 @@ def run_application(
     usage = baseline.usage if baseline is not None and may_fail and brokers_fail else None
     of_topics = {name: value for name, value in given.settings.items() if "." in name}
     # Configs that decide whether acknowledged records are lost hold for results only.
-    tested = _tested_topics(usage, outputs, durability_settings(config))
-    results = {name: each | of_topics for name, each in tested.items()}
+    tested = _result_topic_settings(usage, outputs, durability_settings(config))
+    results = {name: settings | of_topics for name, settings in tested.items()}
     trial = _Trial(given, seed, outputs, results)
-    with trial.reading_output():
+    with trial.capture_output():
         result = run(
             trial.run,
             seed=seed,
             topics={} if results else {**given.input.topics, **dict.fromkeys(outputs, 1)},
             keep_trace=False,
             time_limit_s=TIME_LIMIT_S,
-            **_cluster(usage, config, tests_topics=bool(results)),
+            **_cluster_arguments(usage, config, tests_topics=bool(results)),
         )
     if result.error is not None:
         return Report(seed, result.hash, result.violations, text=result.text())
-    found = trial.observed if baseline is None else trial.outcome(baseline)
+    outcome = trial.observed if baseline is None else trial.build_outcome(baseline)
     return Report(
         seed,
         result.hash,
@@ -222,11 +222,11 @@ def run_application(
         wall_s=result.outcome.wall_s,
         ops=len(given.input.records),
         faults=0 if result.simulation is None else result.simulation.faults,
-        text=msgspec.json.encode(found).decode(),
+        text=msgspec.json.encode(outcome).decode(),
     )
 
 
-def _tested_topics(
+def _result_topic_settings(
     usage: KafkaUsage | None, outputs: Sequence[str], config: Mapping[str, str]
 ) -> dict[str, dict[str, str]]:
     """Return the topics with results and their known settings, if this run lets brokers fail.
@@ -240,7 +240,7 @@ def _tested_topics(
     return settings if any(settings.values()) else {}
 
 
-def _cluster(
+def _cluster_arguments(
     usage: KafkaUsage | None, config: Mapping[str, str], *, tests_topics: bool
 ) -> dict[str, Any]:
     """Return the arguments of `run` for the cluster.
@@ -276,7 +276,7 @@ class _Trial:
         self._topic_settings = topic_settings
         step_s = QUIET_S if setup.baseline is None else setup.baseline.usage.step_s
         self._quiet_s = min(TIMEOUT_FACTOR * max(step_s, SETTLE_S), QUIET_S)
-        values = [each.value or b"" for each in setup.input.records]
+        values = [record.value or b"" for record in setup.input.records]
         self._logs = {fd: LogResults(LOGS[name], values) for fd, name in enumerate(LOGS, 1)}
         self._lines: deque[str] = deque(maxlen=_OUTPUT_LINES)
         self._decoder = ResultDecoder()
@@ -291,7 +291,7 @@ class _Trial:
         self.observed: ObservedRun
 
     @contextmanager
-    def reading_output(self) -> Iterator[None]:
+    def capture_output(self) -> Iterator[None]:
         """Keep the lines that the application prints during the block."""
         _OUTPUT[1].on_line = lambda line: self._add_line(1, line)
         _OUTPUT[2].on_line = lambda line: self._add_line(2, line)
@@ -310,11 +310,11 @@ class _Trial:
         recorder = self._recorder
         baseline = self._baseline
         host = await self._prepare(simulation)
-        with self._calls.watched():
-            program = self._program(simulation.bootstrap_servers)
+        with self._calls.patch_clients():
+            program = self._application_factory(simulation.bootstrap_servers)
             process = ApplicationProcess(host, recorder, program)
-            await _wait(simulation, self._is_reading, READY_S)
-            before = list(await self._read())
+            await _wait_at_most(simulation, self._is_ready_for_input, READY_S)
+            before = list(await self._read_results())
             causing = None
             if baseline is not None:
                 self._faults = ApplicationFaults(
@@ -327,33 +327,45 @@ class _Trial:
                     allowed=self._setup.options.faults,
                     last_replica=bool(self._topic_settings),
                 )
-                causing = simulation.loop.create_task(self._faults.cause())
+                causing = simulation.loop.create_task(self._faults.inject())
             owners = await self._write_input(simulation)
             times = [step.at_s for step in recorder.steps]
             recorder.usage.step_s = max((b - a for a, b in pairwise(times)), default=0.0)
-            calm = await self._feed_more(simulation)
+            calm = await self._write_extra_records(simulation)
             if causing is not None:
                 causing.cancel()
             process.close()
-        await _wait(simulation, lambda: self._is_readable(simulation), TRANSACTION_S)
-        results = await self._read() if calm is None else calm
+        await _wait_at_most(
+            simulation, lambda: self._has_no_open_transactions(simulation), TRANSACTION_S
+        )
+        results = await self._read_results() if calm is None else calm
         run = self.observed = await recorder.observed(results, self._decoder)
-        run.before, run.owners, run.unseen = before, owners, self._calls.unseen()
+        run.before = before
+        run.owners = owners
+        run.unseen = self._calls.unretrieved_errors()
         run.output = list(self._lines)
         run.errors = sum(log.errors for log in self._logs.values())
 
     async def input_topics(self, simulation: Simulation) -> list[str]:
         """Start the application without input; return the topics of its consumers."""
         host = await self._prepare(simulation)
-        program = self._program(simulation.bootstrap_servers)
+        program = self._application_factory(simulation.bootstrap_servers)
         consumers = self._calls.consumers
-        with self._calls.watched(), closing(ApplicationProcess(host, self._recorder, program)):
-            await _wait(simulation, lambda: any(e.assignment() for e in consumers), READY_S)
+        with (
+            self._calls.patch_clients(),
+            closing(ApplicationProcess(host, self._recorder, program)),
+        ):
+            await _wait_at_most(
+                simulation,
+                lambda: any(consumer.assignment() for consumer in consumers),
+                READY_S,
+            )
             await asyncio.sleep(SETTLE_S)
             topics = (
-                {*e.subscription(), *(p.topic for p in e.assignment())} for e in consumers
+                {*consumer.subscription(), *(p.topic for p in consumer.assignment())}
+                for consumer in consumers
             )
-            return [name for each in topics for name in sorted(each)]
+            return [name for names in topics for name in sorted(names)]
 
     async def _prepare(self, simulation: Simulation) -> Host:
         """Create the topics, the registry and the observers; return the application's host."""
@@ -363,7 +375,7 @@ class _Trial:
         recorder.now = lambda: simulation.now
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants check the brokers, not the application
-        simulation.invariants.on_answer.append(self._answered)
+        simulation.invariants.on_answer.append(self._on_broker_response)
         if len(simulation.brokers) > 1:
             self._brokers = ClusterRecorder(simulation.loop, simulation.invariants)
             self._quiet_s = QUIET_S
@@ -376,11 +388,11 @@ class _Trial:
             and (baseline.usage.transactional or options.asks_for("abort-input"))
             and simulation.rng.random() < TRANSACTIONS
         )
-        host = _host(simulation, options)
+        host = _create_application_host(simulation, options)
         settings = self._setup.settings
         self._calls = ClientCalls(recorder, host.name, settings, len(simulation.brokers))
         self._feed = ApplicationFeed(
-            simulation, recorder, self._calls.broker, transactions=transactions
+            simulation, recorder, self._calls.leader_name, transactions=transactions
         )
         if self._input.schemas or options.uses("registry"):
             await self._start_registry(simulation, host)
@@ -398,11 +410,12 @@ class _Trial:
         ids = await register_all(registry, given.schemas)
         self._decoder = ResultDecoder(registry)
         records, spare = (
-            [with_schema_ids(e, ids) for e in each] for each in (given.records, given.spare)
+            [with_schema_ids(record, ids) for record in source]
+            for source in (given.records, given.spare)
         )
         self._input = CheckInput(given.topics, records, spare)
 
-    def _answered(self, answer: Answer) -> None:
+    def _on_broker_response(self, answer: Answer) -> None:
         """Pass on the offsets that a broker commits or returns, and note the leaders."""
         if answer.from_broker or answer.response is None:
             return
@@ -419,13 +432,13 @@ class _Trial:
             response = as_object(answer.api_key, answer.version, answer.response)
             self._recorder.offsets_answered(answer.api_key, answer.request, response)
 
-    def _is_reading(self) -> bool:
+    def _is_ready_for_input(self) -> bool:
         """Return True if the group has its offsets, or a consumer without one has had time."""
         if any(step.kind != "sent" for step in self._recorder.steps):
             return True
         return self._calls.membership is None and self._recorder.now() > READY_S / 3
 
-    def _program(self, bootstrap: str) -> Callable[[], Coroutine[Any, Any, Any]]:
+    def _application_factory(self, bootstrap: str) -> Callable[[], Coroutine[Any, Any, Any]]:
         """Return a function that calls the application, each time with an empty memory."""
         module, _, name = self._application.partition(":")
         application = load_application(self._application)
@@ -434,7 +447,7 @@ class _Trial:
         def start() -> Coroutine[Any, Any, Any]:
             nonlocal processes
             processes += 1
-            again = getattr(fresh_module(module), name) if processes > 1 else application
+            again = getattr(reimport_module(module), name) if processes > 1 else application
             return application_coroutine(again, bootstrap)
 
         return start
@@ -446,17 +459,19 @@ class _Trial:
         if self._baseline is not None or not self._seed:
             await self._feed.write(records)
         else:
-            known = set(await self._read())
-            for each in sorted(records, key=lambda e: (e.topic, e.partition), reverse=True):
-                await self._feed.write([each])
+            known = set(await self._read_results())
+            for record in sorted(
+                records, key=lambda record: (record.topic, record.partition), reverse=True
+            ):
+                await self._feed.write([record])
                 await asyncio.sleep(LASTING_S)
-                new = [result for result in await self._read() if result not in known]
-                owners += [(each.name, result) for result in new]
+                new = [result for result in await self._read_results() if result not in known]
+                owners += [(record.name, result) for result in new]
                 known.update(new)
-        await self._finished(simulation)
+        await self._wait_until_idle(simulation)
         return owners
 
-    async def _feed_more(self, simulation: Simulation) -> list[AppResult] | None:
+    async def _write_extra_records(self, simulation: Simulation) -> list[AppResult] | None:
         """Write records that are not judged; return the results before the copies, if any follow.
 
         An application may collect records until it has enough for a batch. Copies show whether it
@@ -464,31 +479,36 @@ class _Trial:
         """
         recorder = self._recorder
         given = self._input
-        results = await self._read()
-        named = [record_names(given.topics, each.text) for each in results]
+        results = await self._read_results()
+        named = [record_names(given.topics, result.text) for result in results]
         if not (any(named) if self._baseline is None else self._baseline.compare == "ids"):
             return None
-        if any(not recorder.is_committed(recorder.inputs[n]) for n in await self._unfinished()):
+        if any(
+            not recorder.is_committed(recorder.inputs[n])
+            for n in await self._unfinished_records()
+        ):
             await self._feed.write(
                 given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)], judged=False
             )
-            await self._finished(simulation)
+            await self._wait_until_idle(simulation)
         if self._baseline is not None or self._seed:
             return None
-        results = await self._read()
+        results = await self._read_results()
         copies = given.records[-COPIES:]
         await self._feed.write([*copies, *given.spare[-NEW_RECORDS:]], judged=False)
-        await self._finished(simulation)
+        await self._wait_until_idle(simulation)
         later = [
-            each
-            for each in await self._read()
-            if each not in results and each.position.partition >= 0
+            result
+            for result in await self._read_results()
+            if result not in results and result.position.partition >= 0
         ]
-        names = {name for each in later for name in record_names(given.topics, each.text)}
-        recorder.usage.ignores_copies = bool(names) and names.isdisjoint(e.name for e in copies)
+        names = {name for result in later for name in record_names(given.topics, result.text)}
+        recorder.usage.ignores_copies = bool(names) and names.isdisjoint(
+            record.name for record in copies
+        )
         return results
 
-    async def _finished(self, simulation: Simulation) -> None:
+    async def _wait_until_idle(self, simulation: Simulation) -> None:
         """Wait until the application does nothing more, or ends at each start."""
         steps = self._recorder.steps
         unfinished = True
@@ -496,7 +516,7 @@ class _Trial:
         while self._baseline is not None or sum(s.kind == "stopped" for s in steps) < ENDS_MAX:
             if read_at != len(steps):
                 read_at = len(steps)
-                unfinished = bool(await self._unfinished())
+                unfinished = bool(await self._unfinished_records())
             quiet_s = max(QUIET_S, TIMEOUT_FACTOR * self._calls.session_s)
             if not unfinished:
                 quiet_s = SETTLE_S
@@ -508,15 +528,17 @@ class _Trial:
             wait_s = min(left_s, SETTLE_S) if left_s > 0 else LASTING_S
             await asyncio.sleep(wait_s + 0.001)
 
-    async def _unfinished(self) -> list[str]:
+    async def _unfinished_records(self) -> list[str]:
         """Return the records without their results or without a committed offset."""
         recorder = self._recorder
         baseline = self._baseline
-        results = await self._read()
+        results = await self._read_results()
         judged = [name for name in recorder.inputs if name not in recorder.aborted]
         if baseline is None:
-            found = {n for each in results for n in record_names(self._input.topics, each.text)}
-            lacking = [name for name in judged if name not in found]
+            with_results = {
+                n for result in results for n in record_names(self._input.topics, result.text)
+            }
+            lacking = [name for name in judged if name not in with_results]
         else:
             lacking = baseline.lacking(results, judged)
             if baseline.compare != "ids" and lacking:
@@ -545,7 +567,7 @@ class _Trial:
         names = dict.fromkeys([*self._outputs, *self._recorder.usage.written])
         return [name for name in names if name not in self._input.topics]
 
-    def _is_readable(self, simulation: Simulation) -> bool:
+    def _has_no_open_transactions(self, simulation: Simulation) -> bool:
         """Return True if no open transaction hides results."""
         image = simulation.invariants.model.image
         assert image is not None, "the cluster has started"
@@ -561,12 +583,12 @@ class _Trial:
             if broker == state.leader
         )
 
-    async def _read(self) -> list[AppResult]:
+    async def _read_results(self) -> list[AppResult]:
         """Return the results of all sources."""
         sources: list[ResultSource] = [self._topics, *self._logs.values()]
-        return [each for source in sources for each in await source.read()]
+        return [result for source in sources for result in await source.read()]
 
-    def outcome(self, baseline: Baseline) -> RunOutcome:
+    def build_outcome(self, baseline: Baseline) -> RunOutcome:
         """Return the faults of the run, and its anomalies, each cause once."""
         run = assigned_run(self.observed, baseline)
         if self._brokers is not None:
@@ -574,8 +596,8 @@ class _Trial:
                 name: int(settings.get("min.insync.replicas", 2))
                 for name, settings in self._topic_settings.items()
             }
-            vanished = why_vanished(run, self._brokers.steps, in_sync_min)
-            steps = with_broker_steps(run, self._brokers.steps)
+            vanished = find_loss_causes(run, self._brokers.steps, in_sync_min)
+            steps = merge_broker_steps(run, self._brokers.steps)
             run = replace(run, steps=steps, vanished=vanished)
         faults = [] if self._faults is None else self._faults.caused
         faults += [FAULTS["abort-input"]] if run.aborted else []
@@ -583,13 +605,15 @@ class _Trial:
         return RunOutcome(faults, run_findings(self.observed, baseline, name, self._seed, run))
 
 
-def _silence() -> None:
+def _silence_loggers() -> None:
     """Suppress the log messages of clients and brokers about the faults."""
     for name in ("aiokafka", "minikafka"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
-async def _wait(simulation: Simulation, condition: Callable[[], bool], seconds: float) -> None:
+async def _wait_at_most(
+    simulation: Simulation, condition: Callable[[], bool], seconds: float
+) -> None:
     """Wait until the condition is true, at most for the given virtual seconds."""
     with suppress(TimeoutError):
         await simulation.wait_until(condition, seconds)

@@ -16,7 +16,10 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
 from minikafka.check.application_run import Position
-from minikafka.check.simulated.result_topics import created_settings, fitted_topic
+from minikafka.check.simulated.result_topics import (
+    fit_topic_to_brokers,
+    new_topic_durability_settings,
+)
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.engine.hosts import HOST
 
@@ -63,51 +66,51 @@ class ClientCalls:
         self.session_s = 0.0
         self.consumers: list[AIOKafkaConsumer] = []
 
-    def broker(self, topic: str, partition: int) -> str:
+    def leader_name(self, topic: str, partition: int) -> str:
         """Return the broker that last acknowledged a produce request for the partition."""
         leader = self.leaders.get((topic, partition))
         return "a broker" if leader is None else f"broker {leader}"
 
-    def unseen(self) -> list[int]:
+    def unretrieved_errors(self) -> list[int]:
         """Return the numbers of the results whose error the application has not retrieved."""
         return [number for number, future in self._futures.items() if future._log_traceback]
 
     @contextmanager
-    def watched(self) -> Iterator[None]:
+    def patch_clients(self) -> Iterator[None]:
         """Replace the methods of aiokafka's clients during the block."""
         replaced: dict[tuple[type, str], Callable[..., Any]] = {
-            (AIOKafkaConsumer, "__init__"): self._new_consumer,
-            (AIOKafkaConsumer, "getone"): self._getone,
-            (AIOKafkaConsumer, "getmany"): self._getmany,
-            (AIOKafkaConsumer, "commit"): self._commit,
-            (AIOKafkaConsumer, "seek"): self._seek,
-            (AIOKafkaConsumer, "seek_to_beginning"): self._seek_to_limit,
-            (AIOKafkaConsumer, "seek_to_end"): self._seek_to_limit,
-            (AIOKafkaProducer, "__init__"): self._new_producer,
-            (AIOKafkaProducer, "send"): self._send,
-            (AIOKafkaAdminClient, "create_topics"): self._create_topics,
+            (AIOKafkaConsumer, "__init__"): self._intercept_consumer_init,
+            (AIOKafkaConsumer, "getone"): self._intercept_getone,
+            (AIOKafkaConsumer, "getmany"): self._intercept_getmany,
+            (AIOKafkaConsumer, "commit"): self._intercept_commit,
+            (AIOKafkaConsumer, "seek"): self._intercept_seek,
+            (AIOKafkaConsumer, "seek_to_beginning"): self._intercept_seek_to_beginning_or_end,
+            (AIOKafkaConsumer, "seek_to_end"): self._intercept_seek_to_beginning_or_end,
+            (AIOKafkaProducer, "__init__"): self._intercept_producer_init,
+            (AIOKafkaProducer, "send"): self._intercept_send,
+            (AIOKafkaAdminClient, "create_topics"): self._intercept_create_topics,
         }
         originals = {key: getattr(*key) for key in replaced}
         for (owner, name), call in replaced.items():
-            setattr(owner, name, self._on_host(originals[owner, name], call))
+            setattr(owner, name, self._wrap_for_application_host(originals[owner, name], call))
         try:
             yield
         finally:
             for (owner, name), original in originals.items():
                 setattr(owner, name, original)
 
-    def _on_host(self, original: Any, call: Callable[..., Any]) -> Any:
+    def _wrap_for_application_host(self, original: Any, call: Callable[..., Any]) -> Any:
         """Return a method that runs `call` on the watched host, and `original` on others."""
 
         @wraps(original)
-        def method(client: Any, *args: Any, **options: Any) -> Any:
+        def dispatch_by_host(client: Any, *args: Any, **options: Any) -> Any:
             if HOST.get().host.name != self._host:
                 return original(client, *args, **options)
             return call(original, client, *args, **options)
 
-        return method
+        return dispatch_by_host
 
-    def _replaced(self, *, producer: bool) -> dict[str, Any]:
+    def _setting_overrides(self, *, producer: bool) -> dict[str, Any]:
         return {
             name: value
             for name, value in self._settings.items()
@@ -116,8 +119,10 @@ class ClientCalls:
 
     # --- consumers ---------------------------------------------------------------------------
 
-    def _new_consumer(self, original: Any, client: Any, *topics: str, **options: Any) -> None:
-        options |= self._replaced(producer=False)
+    def _intercept_consumer_init(
+        self, original: Any, client: Any, *topics: str, **options: Any
+    ) -> None:
+        options |= self._setting_overrides(producer=False)
         original(client, *topics, **options)
         self.consumers.append(client)
         if options.get("group_id") is None:
@@ -128,54 +133,58 @@ class ClientCalls:
         common = {name: options[name] for name in shared if name in options}
         self.membership = Membership(client, common)
 
-    def _received(self, records: Iterable[Any]) -> None:
+    def _record_received(self, records: Iterable[Any]) -> None:
         for record in records:
             if self._recorder.is_input(record.topic):
                 position = Position(record.topic, record.partition, record.offset)
                 self._recorder.add("received", position=position)
 
-    async def _getone(self, original: Any, client: Any, *partitions: Any) -> Any:
+    async def _intercept_getone(self, original: Any, client: Any, *partitions: Any) -> Any:
         record = await original(client, *partitions)
-        self._received([record])
+        self._record_received([record])
         return record
 
-    async def _getmany(
+    async def _intercept_getmany(
         self, original: Any, client: Any, *partitions: Any, **options: Any
     ) -> Any:
-        found = await original(client, *partitions, **options)
-        for records in found.values():
-            self._received(records)
-        return found
+        by_partition = await original(client, *partitions, **options)
+        for records in by_partition.values():
+            self._record_received(records)
+        return by_partition
 
-    async def _commit(self, original: Any, client: Any, *offsets: Any, **options: Any) -> Any:
+    async def _intercept_commit(
+        self, original: Any, client: Any, *offsets: Any, **options: Any
+    ) -> Any:
         self._recorder.commit_requested()
         try:
             return await original(client, *offsets, **options)
         finally:
             self._recorder.committing -= 1
 
-    def _seek(self, original: Any, client: Any, partition: Any, offset: int) -> None:
+    def _intercept_seek(self, original: Any, client: Any, partition: Any, offset: int) -> None:
         original(client, partition, offset)
         self._recorder.sought(partition.topic, partition.partition, offset)
 
-    async def _seek_to_limit(self, original: Any, client: Any, *partitions: Any) -> Any:
-        found = await original(client, *partitions)
+    async def _intercept_seek_to_beginning_or_end(
+        self, original: Any, client: Any, *partitions: Any
+    ) -> Any:
+        result = await original(client, *partitions)
         for partition in partitions or sorted(client.assignment()):
-            if found and partition in client.assignment():
+            if result and partition in client.assignment():
                 offset = await client.position(partition)
                 self._recorder.sought(partition.topic, partition.partition, offset)
-        return found
+        return result
 
     # --- producers ---------------------------------------------------------------------------
 
-    def _new_producer(self, original: Any, client: Any, **options: Any) -> None:
-        options |= self._replaced(producer=True)
+    def _intercept_producer_init(self, original: Any, client: Any, **options: Any) -> None:
+        options |= self._setting_overrides(producer=True)
         original(client, **options)
         idempotent = options.get("enable_idempotence") or options.get("transactional_id")
         if not idempotent and options.get("acks") not in ("all", -1):
             self._recorder.usage.waits_for_replicas = False
 
-    async def _send(
+    async def _intercept_send(
         self,
         original: Any,
         client: Any,
@@ -190,10 +199,10 @@ class ClientCalls:
         self._recorder.wrote_to(topic)
         number = self._recorder.send(topic, record)
         self._futures[number] = future
-        future.add_done_callback(lambda _: self._answered(number))
+        future.add_done_callback(lambda _: self._on_send_done(number))
         return future
 
-    def _answered(self, number: int) -> None:
+    def _on_send_done(self, number: int) -> None:
         future = self._futures[number]
         if future.cancelled():
             return
@@ -205,16 +214,18 @@ class ClientCalls:
             self._recorder.add("unconfirmed", number=number)
         else:
             position = Position(result.topic, result.partition, result.offset)
-            self._recorder.add("acknowledged", (), position, self.broker(*position[:2]), number)
+            self._recorder.add(
+                "acknowledged", (), position, self.leader_name(*position[:2]), number
+            )
 
     # --- topics ------------------------------------------------------------------------------
 
-    async def _create_topics(
+    async def _intercept_create_topics(
         self, original: Any, client: Any, topics: Iterable[NewTopic], *args: Any, **options: Any
     ) -> Any:
         topics = list(topics)
         self._recorder.usage.created |= {
-            topic.name: created_settings(topic) for topic in topics
+            topic.name: new_topic_durability_settings(topic) for topic in topics
         }
-        fitted = [fitted_topic(topic, self._brokers) for topic in topics]
+        fitted = [fit_topic_to_brokers(topic, self._brokers) for topic in topics]
         return await original(client, fitted, *args, **options)

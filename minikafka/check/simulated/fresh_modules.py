@@ -11,13 +11,15 @@ _KEPT = ("minikafka", "__main__")
 _INSTALLED = {"site-packages", "dist-packages"}
 
 
-def fresh_module(name: str) -> ModuleType:
+def reimport_module(name: str) -> ModuleType:
     """Import a module and the other modules of its project again.
 
     If a module cannot be imported twice, for example because it registers a metric, all modules
     stay loaded and keep their state.
     """
-    present = {each: sys.modules.pop(each) for each in _project_modules(sys.modules[name])}
+    present = {
+        loaded: sys.modules.pop(loaded) for loaded in _project_modules(sys.modules[name])
+    }
     try:
         return import_module(name)
     except Exception:  # noqa: BLE001 - the code of a module may raise anything
@@ -27,7 +29,7 @@ def fresh_module(name: str) -> ModuleType:
 
 def _project_modules(module: ModuleType) -> list[str]:
     """Return the loaded modules from the folder that has the module's top-level package."""
-    file = _file(module)
+    file = _module_path(module)
     if file is None:
         return []
     folder = file.parents[module.__name__.count(".") + (file.name == "__init__.py")]
@@ -35,12 +37,12 @@ def _project_modules(module: ModuleType) -> list[str]:
         name
         for name, other in list(sys.modules.items())
         if name.partition(".")[0] not in _KEPT
-        and (path := _file(other)) is not None
+        and (path := _module_path(other)) is not None
         and path.is_relative_to(folder)
         and _INSTALLED.isdisjoint(path.parts)
     ]
 
 
-def _file(module: ModuleType) -> Path | None:
+def _module_path(module: ModuleType) -> Path | None:
     file = getattr(module, "__file__", None)
     return None if file is None else Path(file)

@@ -38,7 +38,7 @@ def durability_settings(configs: Mapping[str, str]) -> dict[str, str]:
     return {name: named[name].lower() for name in _SETTINGS if name in named}
 
 
-def created_settings(topic: NewTopic) -> dict[str, str]:
+def new_topic_durability_settings(topic: NewTopic) -> dict[str, str]:
     """Return the durability settings of a topic that an application creates."""
     count = _replica_count(topic)
     replicas = {_REPLICATION: str(count)} if count > 0 else {}
@@ -51,7 +51,7 @@ def _replica_count(topic: NewTopic) -> int:
     return next(counts, topic.replication_factor)
 
 
-def fitted_topic(topic: NewTopic, brokers: int) -> NewTopic:
+def fit_topic_to_brokers(topic: NewTopic, brokers: int) -> NewTopic:
     """Return the topic, adapted to the number of brokers. Most runs have only one broker."""
     if brokers > 1 and _replica_count(topic) <= brokers:
         return topic

@@ -10,19 +10,19 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 
 
-def with_broker_steps(
+def merge_broker_steps(
     run: ApplicationRun, cluster_steps: Sequence[ClusterStep]
 ) -> list[RunStep]:
     """Return the steps of a run, and those of the brokers that lost an acknowledged result."""
     losses = [
         RunStep(at_s, "fault", step.records, step.position, text)
-        for step, position in _vanished(run)
-        for at_s, text in _loss(position, step.at_s, cluster_steps)
+        for step, position in _find_lost_acknowledged_results(run)
+        for at_s, text in _describe_leader_failover(position, step.at_s, cluster_steps)
     ]
     return sorted([*run.steps, *losses], key=lambda step: step.at_s)
 
 
-def why_vanished(
+def find_loss_causes(
     run: ApplicationRun, cluster_steps: Sequence[ClusterStep], in_sync_min: Mapping[str, int]
 ) -> dict[str, AnomalyCause]:
     """Return why brokers lost the acknowledged results of records, by the records' names.
@@ -31,13 +31,15 @@ def why_vanished(
         in_sync_min: `min.insync.replicas` by topic, if it is not 2.
     """
     return {
-        record: _cause(position, step.at_s, cluster_steps, in_sync_min.get(position.topic, 2))
-        for step, position in _vanished(run)
+        record: _classify_loss(
+            position, step.at_s, cluster_steps, in_sync_min.get(position.topic, 2)
+        )
+        for step, position in _find_lost_acknowledged_results(run)
         for record in step.records
     }
 
 
-def _vanished(run: ApplicationRun) -> Iterator[tuple[RunStep, Position]]:
+def _find_lost_acknowledged_results(run: ApplicationRun) -> Iterator[tuple[RunStep, Position]]:
     """Yield the acknowledgements of results that no consumer can read, and their positions."""
     for step in run.steps:
         if (
@@ -48,7 +50,7 @@ def _vanished(run: ApplicationRun) -> Iterator[tuple[RunStep, Position]]:
             yield step, step.position
 
 
-def _cause(
+def _classify_loss(
     position: Position, at_s: float, cluster_steps: Sequence[ClusterStep], in_sync_min: int
 ) -> AnomalyCause:
     """Return why brokers lost a result that was acknowledged at a time."""
@@ -75,12 +77,12 @@ def _cause(
     return AnomalyCause.UNCLEAN_ELECTION
 
 
-def _loss(
+def _describe_leader_failover(
     position: Position, since_s: float, cluster_steps: Sequence[ClusterStep]
 ) -> Iterator[tuple[float, str]]:
     """Yield when the leader of a partition failed, and which broker followed it."""
     partition = TopicPartition(position.topic, position.partition)
-    place = f"{position.topic}-{position.partition}"
+    partition_name = f"{position.topic}-{position.partition}"
     leader = None
     in_sync = 0
     for step in cluster_steps:
@@ -95,12 +97,12 @@ def _loss(
         if step.at_s < since_s:
             continue
         if step.kind in ("killed", "power") and step.broker == leader:
-            alone = f" while only it was in sync with {place}" if in_sync == 1 else ""
+            alone = f" while only it was in sync with {partition_name}" if in_sync == 1 else ""
             yield step.at_s, f"{step.fault}{alone}"
         elif step.partition == partition and step.kind == "elected" and step.broker >= 0:
             again = " again," if step.broker == leader else ""
             yield (
                 step.at_s,
-                f"broker {step.broker} became the leader of {place}{again} without the result",
+                f"broker {step.broker} became the leader of {partition_name}{again} without the result",
             )
             return

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.check.simulated.fresh_modules import fresh_module
+from minikafka.check.simulated.fresh_modules import reimport_module
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_project_modules_are_reimported_but_libraries_are_not() -> None:
     worker = sys.modules["shop_worker"]
     worker.shop_memory.seen.add("order-1")
-    again = fresh_module("shop_worker")
+    again = reimport_module("shop_worker")
     assert again.shop_memory.seen == set()
     assert again is sys.modules["shop_worker"] is not worker
     assert sys.modules["pytest"] is pytest
@@ -36,5 +36,5 @@ def test_module_that_cannot_be_imported_twice_is_kept(project: Path) -> None:
     """It may register something in a library."""
     worker = sys.modules["shop_worker"]
     (project / "shop_worker.py").write_text("raise ValueError('registered twice')  # changed\n")
-    assert fresh_module("shop_worker") is worker
+    assert reimport_module("shop_worker") is worker
     assert sys.modules["shop_memory"] is worker.shop_memory

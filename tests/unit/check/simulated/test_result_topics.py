@@ -5,9 +5,9 @@ from __future__ import annotations
 from aiokafka.admin import NewTopic
 
 from minikafka.check.simulated.result_topics import (
-    created_settings,
     durability_settings,
-    fitted_topic,
+    fit_topic_to_brokers,
+    new_topic_durability_settings,
 )
 
 
@@ -25,10 +25,12 @@ def test_only_durability_settings_are_kept() -> None:
 
 
 def test_durability_settings_are_read_from_a_new_topic() -> None:
-    assert created_settings(NewTopic("a", 1, 3)) == {"replication.factor": "3"}
-    assert created_settings(NewTopic("a", -1, -1, {0: [1, 2]})) == {"replication.factor": "2"}
+    assert new_topic_durability_settings(NewTopic("a", 1, 3)) == {"replication.factor": "3"}
+    assert new_topic_durability_settings(NewTopic("a", -1, -1, {0: [1, 2]})) == {
+        "replication.factor": "2"
+    }
     unclean = {"unclean.leader.election.enable": "True"}
-    assert created_settings(NewTopic("a", 1, 1, topic_configs=unclean)) == {
+    assert new_topic_durability_settings(NewTopic("a", 1, 1, topic_configs=unclean)) == {
         "replication.factor": "1",
         "unclean.leader.election.enable": "true",
     }
@@ -37,7 +39,7 @@ def test_durability_settings_are_read_from_a_new_topic() -> None:
 def test_replicated_topic_is_scaled_down_to_a_single_broker() -> None:
     """Most simulated clusters have only one, which could never have two replicas in sync."""
     topic = NewTopic("a", -1, -1, {0: [1, 2, 3], 1: [2, 3, 1]}, {"min.insync.replicas": "2"})
-    fitted = fitted_topic(topic, 1)
+    fitted = fit_topic_to_brokers(topic, 1)
     assert (fitted.num_partitions, fitted.replication_factor) == (2, 1)
     assert fitted.topic_configs == {}
-    assert fitted_topic(topic, 4) is topic
+    assert fit_topic_to_brokers(topic, 4) is topic

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import ApplicationRun, Position, RunStep
-from minikafka.check.simulated.vanished_results import why_vanished, with_broker_steps
+from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash
 from minikafka.sim.stories.cluster_recorder import ClusterStep, fault_step
@@ -27,7 +27,7 @@ CLUSTER = [
 
 def test_story_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -> None:
     committed = RunStep(2.1, "committed")
-    steps = with_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
+    steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
     assert steps[:2] == [ACKNOWLEDGED, committed]
     assert [(step.at_s, step.text) for step in steps[2:]] == [
         (3.0, "broker 2 lost power"),
@@ -40,7 +40,7 @@ def test_result_that_is_in_the_log_has_no_broker_steps() -> None:
     """A consumer can read it."""
     results = {"order-1": [Position("invoices", 0, 4)]}
     run = ApplicationRun([ACKNOWLEDGED], {}, results)
-    assert with_broker_steps(run, CLUSTER) == [ACKNOWLEDGED]
+    assert merge_broker_steps(run, CLUSTER) == [ACKNOWLEDGED]
 
 
 def led(at_s: float, broker: int, *isr: int, **more: Any) -> ClusterStep:
@@ -77,7 +77,7 @@ def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
     acks: str, elections: list[ClusterStep], in_sync_min: int, cause: AnomalyCause
 ) -> None:
     steps = sorted([*elections, acknowledged(acks)])
-    found = why_vanished(
+    found = find_loss_causes(
         ApplicationRun([ACKNOWLEDGED], {}, {}), steps, {"invoices": in_sync_min}
     )
     assert found == {"order-1": cause}
@@ -86,5 +86,7 @@ def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
 def test_last_replica_in_sync_is_named() -> None:
     """The reader sees why no other broker had the result."""
     alone = ClusterStep(2.5, "isr", 2, INVOICES, isr=(2,))
-    steps = with_broker_steps(ApplicationRun([ACKNOWLEDGED], {}, {}), sorted([*CLUSTER, alone]))
+    steps = merge_broker_steps(
+        ApplicationRun([ACKNOWLEDGED], {}, {}), sorted([*CLUSTER, alone])
+    )
     assert steps[1].text == "broker 2 lost power while only it was in sync with invoices-0"
