@@ -39,9 +39,9 @@ __all__ = ["main"]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run one command and return its exit code.
+    """Run one `minikafka` command and return its exit code.
 
-    0: success, also if SIGINT or SIGTERM ended it; 1: the command failed; 2: invalid usage.
+    The code is 0 on success or after SIGINT or SIGTERM, 1 on failure, and 2 for invalid usage.
     An interrupted `bench`, `check` or `run` returns 128 plus the number of the signal.
     """
     words = list(sys.argv[1:] if arguments is None else arguments)
@@ -53,7 +53,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _run(arguments: list[str]) -> int:
-    command = _plain_command(arguments)
+    command = _parse_without_typer(arguments)
     if command is None:
         from minikafka.cli.command_line import run
 
@@ -66,23 +66,27 @@ def _run(arguments: list[str]) -> int:
         gc.enable()
 
 
-def _plain_command(arguments: list[str]) -> Callable[[], int] | None:
+def _parse_without_typer(arguments: list[str]) -> Callable[[], int] | None:
     """Return the command if it can run without typer, which loads slower than a broker."""
     from minikafka.cli.start import start_cluster
-    from minikafka.cli.up_options import BrokerArguments, plain_values, read_plain_options
+    from minikafka.cli.up_options import (
+        BrokerArguments,
+        fast_parse_options,
+        fast_parse_up_options,
+    )
 
     name = arguments[:1]
     options = arguments[1:]
     if name == ["up"]:
-        plain = read_plain_options(options)
+        plain = fast_parse_up_options(options)
         return None if plain is None else lambda: start_cluster(plain)
     if name == ["broker"]:
-        values = plain_values(BrokerArguments, options)
-        return None if values is None else lambda: _broker(BrokerArguments(**values))
+        values = fast_parse_options(BrokerArguments, options)
+        return None if values is None else lambda: _run_broker(BrokerArguments(**values))
     return None
 
 
-def _broker(options: BrokerArguments) -> int:
+def _run_broker(options: BrokerArguments) -> int:
     from minikafka.cli.broker_command import broker
 
     return broker(options)

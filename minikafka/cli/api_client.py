@@ -58,16 +58,17 @@ class ApiClient:
 
     def get(self, path: str) -> Any:
         """Return the answer to a GET; raises `CommandFailed`."""
-        return self.ask("GET", path)
+        return self.request("GET", path)
 
-    def ask(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+    def request(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
         """Return the answer to a request; raises `CommandFailed`."""
         headers = {"Accept": "application/json"}
         sent = None
         if self._token:
             headers["Authorization"] = f"Bearer {self._token}"
         if body is not None:
-            headers["Content-Type"], sent = "application/json", json.dumps(body)
+            headers["Content-Type"] = "application/json"
+            sent = json.dumps(body)
         try:
             self._connection.request(method, path, sent, headers)
             response = self._connection.getresponse()
@@ -88,11 +89,11 @@ class ApiClient:
             message = f"{self._url} is not the HTTP API of minikafka"
             raise ClusterUnreachable(self._command, message) from error
         if response.status >= 400:
-            raise _failure(self._command, response.status, value)
+            raise _error_from_response(self._command, response.status, value)
         return value
 
 
-def _failure(command: str, status: int, value: Any) -> CommandFailed:
+def _error_from_response(command: str, status: int, value: Any) -> CommandFailed:
     error = value.get("error") if isinstance(value, dict) else None
     if not isinstance(error, dict):
         return ClusterUnreachable(command, f"the server answered with HTTP status {status}")

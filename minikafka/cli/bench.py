@@ -22,10 +22,10 @@ from minikafka.bench.figures import figure_columns, figure_of, figure_text, unme
 from minikafka.bench.file.sweep import SweepRow, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import rows_on_dask, run_row
-from minikafka.cli.failures import UsageFailed, failures_of
+from minikafka.cli.failures import UsageFailed, translate_errors
 from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_note, show_table
-from minikafka.cli.parsing import check_target
-from minikafka.cli.running import interrupts
+from minikafka.cli.parsing import check_output_path
+from minikafka.cli.running import interrupt_on_signals
 from minikafka.core.base.words import printable
 from minikafka.harness.passwords import masked_values, password_mask
 from minikafka.harness.user_files import read_text
@@ -68,26 +68,32 @@ def run_file(
     Raises:
         UsageFailed: the file or an option has a mistake.
     """
-    with failures_of(command):
+    with translate_errors(command):
         for option in ("json", "report", "chart"):
-            check_target(f"--{option}", getattr(files, option))
+            check_output_path(f"--{option}", getattr(files, option))
         text = read_text(file, "FILE")
         sweep = read_sweep(text, file, changes, is_virtual=is_virtual)
-    experiments = [each.experiment for each in sweep]
-    if scheduler is not None and any(each.cluster.bootstrap_servers for each in experiments):
+    experiments = [sweep_row.experiment for sweep_row in sweep]
+    if scheduler is not None and any(
+        experiment.cluster.bootstrap_servers for experiment in experiments
+    ):
         raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
     rows: dict[int, ExperimentRow] = {}
     failure = ""
     left_behind = list[str]()
-    with interrupts() as signals:
+    with interrupt_on_signals() as signals:
         try:
-            with _progress(len(sweep)) as show:
+            with _show_progress(len(sweep)) as show:
 
                 def report(news: str | list[str]) -> None:
                     if isinstance(news, list):
                         left_behind[:] = news
                     else:
-                        show(len(rows), _label(_setting(sweep[len(rows)])) + news)
+                        show(
+                            len(rows),
+                            _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
+                            + news,
+                        )
 
                 if scheduler is not None:
                     for index, row in rows_on_dask(experiments, is_virtual, scheduler):
@@ -96,15 +102,21 @@ def run_file(
                 while len(rows) < len(sweep) and not left_behind:
                     rows[len(rows)] = run_row(experiments[len(rows)], is_virtual, report)
         except ExperimentFailed as error:
-            failure = ("" if scheduler else _label(_setting(sweep[len(rows)]))) + str(error)
+            failure = (
+                ""
+                if scheduler
+                else _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
+            ) + str(error)
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             failure = f"interrupted after {len(rows)} of {len(sweep)} rows"
-    results = _results(file, text, sweep, rows)
-    results.is_virtual, results.signal = is_virtual, int(next(iter(signals), 0))
+    results = _assemble_results(file, text, sweep, rows, is_virtual=is_virtual)
+    results.signal = int(next(iter(signals), 0))
     results.failure = failure
     results.left_behind = left_behind
-    _hide_passwords(results, changes, password_mask(_secrets(experiments)))
+    _hide_passwords(
+        results, changes, password_mask(_texts_with_possible_passwords(experiments))
+    )
     return results
 
 
@@ -112,7 +124,8 @@ def _hide_passwords(
     results: ExperimentResults, changes: Mapping[str, Any], mask: Callable[[str], str]
 ) -> None:
     """Add the values of `--set`, and mask each text that repeats the user's settings."""
-    results.source, results.failure = mask(results.source), mask(results.failure)
+    results.source = mask(results.source)
+    results.failure = mask(results.failure)
     results.left_behind = masked_values(results.left_behind, mask)
     results.changes = [
         f"{key}={json.dumps(value, default=str)}"
@@ -124,18 +137,21 @@ def _hide_passwords(
         )
 
 
-def _secrets(experiments: Sequence[Experiment]) -> Iterator[str]:
+def _texts_with_possible_passwords(experiments: Sequence[Experiment]) -> Iterator[str]:
     """Yield the settings and commands of a file that may have a password."""
-    for each in experiments:
-        yield from each.cluster.commands.values()
-        tables: list[Mapping[str, object]] = [each.cluster.client_config, each.cluster.config]
-        for plan in (*each.producers, *each.consumers):
+    for experiment in experiments:
+        yield from experiment.cluster.commands.values()
+        tables: list[Mapping[str, object]] = [
+            experiment.cluster.client_config,
+            experiment.cluster.config,
+        ]
+        for plan in (*experiment.producers, *experiment.consumers):
             tables += [plan.config, plan.env]
             yield from plan.command
         yield from (f"{name}={value}" for table in tables for name, value in table.items())
 
 
-def finish(
+def report_results(
     command: str,
     results: ExperimentResults,
     files: BenchFiles,
@@ -152,15 +168,15 @@ def finish(
     lines = [f"{command}: {' '.join(results.failure.split())}"] if results.failure else []
     if results.left_behind:
         lines.append(f"{command}: your cluster is not as it was before:")
-        lines += [f"  {each}" for each in results.left_behind]
+        lines += [f"  {leftover}" for leftover in results.left_behind]
     try:
-        with failures_of(command):
+        with translate_errors(command):
             if results.rows:
-                _write(results, files, content, bars)
+                _write_report_files(results, files, content, bars)
     finally:
         try:
             if results.rows:
-                _show(results)
+                _print_results(results)
                 sys.stdout.flush()
         except OSError as error:
             # Neither a closed pipe nor a closed terminal may turn a failure into exit code 0.
@@ -175,7 +191,7 @@ def finish(
     return 128 + results.signal if results.signal else int(has_failed)
 
 
-def _write(
+def _write_report_files(
     results: ExperimentResults, files: BenchFiles, content: object, bars: tuple[str, str] | None
 ) -> None:
     from minikafka.bench.report import charts, page
@@ -191,7 +207,7 @@ def _write(
 
 
 @contextmanager
-def _progress(total: int) -> Iterator[Callable[[int, str], None]]:
+def _show_progress(total: int) -> Iterator[Callable[[int, str], None]]:
     """Show on a terminal how many rows are done, and what happens now."""
     if not sys.stderr.isatty():
         yield lambda done, text: None
@@ -205,37 +221,43 @@ def _progress(total: int) -> Iterator[Callable[[int, str], None]]:
         )
 
 
-def _setting(row: SweepRow) -> dict[str, str]:
+def _settings_by_short_name(row: SweepRow) -> dict[str, str]:
     """Return the values of a row by short titles: `acks` for `producers.config.acks`."""
     short = {key: key.partition("config.")[2] or key.rpartition(".")[2] for key in row.settings}
     uses = Counter(short.values())
     return {
-        short[key] if uses[short[key]] == 1 else key: _text(value)
+        short[key] if uses[short[key]] == 1 else key: _format_setting_value(value)
         for key, value in row.settings.items()
     }
 
 
-def _text(value: object) -> str:
+def _format_setting_value(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, default=str)
 
 
-def _label(setting: Mapping[str, str]) -> str:
-    return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": " * bool(
-        setting
-    )
+def _format_row_prefix(setting: Mapping[str, str]) -> str:
+    if not setting:
+        return ""
+    return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
 
 
-def _results(
-    file: Path, text: str, sweep: Sequence[SweepRow], rows: Mapping[int, ExperimentRow]
+def _assemble_results(
+    file: Path,
+    text: str,
+    sweep: Sequence[SweepRow],
+    rows: Mapping[int, ExperimentRow],
+    *,
+    is_virtual: bool,
 ) -> ExperimentResults:
     columns: dict[str, str] = {}
     versions = {"python": platform.python_version(), "minikafka": __version__}
-    for each in sweep:
-        columns |= figure_columns(each.experiment)
-        plans = (*each.experiment.producers, *each.experiment.consumers)
+    for sweep_row in sweep:
+        columns |= figure_columns(sweep_row.experiment)
+        plans = (*sweep_row.experiment.producers, *sweep_row.experiment.consumers)
         versions |= {p.client: metadata.version(p.client) for p in plans if not p.command}
     for index, row in rows.items():
-        row.settings, row.setting = sweep[index].settings, _setting(sweep[index])
+        row.settings = sweep[index].settings
+        row.setting = _settings_by_short_name(sweep[index])
         own = figure_columns(sweep[index].experiment)
         row.figures = {
             title: figure_text(path, figure_of(row, own[title]) if title in own else None)
@@ -244,10 +266,12 @@ def _results(
         row.unmet = unmet_expectations(sweep[index].experiment, row)
     title = sweep[0].experiment.title or file.stem
     ordered = [rows[index] for index in sorted(rows)]
-    return ExperimentResults(title, file.stem, ordered, source=text, versions=versions)
+    return ExperimentResults(
+        title, file.stem, ordered, source=text, versions=versions, is_virtual=is_virtual
+    )
 
 
-def _show(results: ExperimentResults) -> None:
+def _print_results(results: ExperimentResults) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs."""
     rows = results.rows
     first = results.rows[0]
@@ -272,20 +296,22 @@ def _show(results: ExperimentResults) -> None:
                 for row in rows
             ]
             show_table(f"Group {name}", [*varying, *_GROUP_COLUMNS], cells)
-        if same := _label({k: v for k, v in first.setting.items() if k not in varying}):
+        if same := _format_row_prefix(
+            {k: v for k, v in first.setting.items() if k not in varying}
+        ):
             show_lines([f"In all rows: {same[:-2]}.", ""])
     else:
         lines = [[*first.setting, *first.figures]]
         lines += [[*row.setting.values(), *row.figures.values()] for row in rows]
         show_lines("\t".join(map(printable, line)) for line in lines)
-    common = [each for each in first.conditions if all(each in row.conditions for row in rows)]
+    common = [text for text in first.conditions if all(text in row.conditions for row in rows)]
     for row in rows:
-        label = _label({name: row.setting[name] for name in varying})
-        unmet = [f"Not as expected: {each}" for each in row.unmet]
+        label = _format_row_prefix({name: row.setting[name] for name in varying})
+        unmet = [f"Not as expected: {text}" for text in row.unmet]
         show_lines([label + row.sentence])
         missing = [
             f"Not covered: {name}, because {why}." for name, why in row.not_covered.items()
         ]
-        own = [each for each in row.conditions if each not in common]
-        show_lines(f"  {each}" for each in (*missing, *own, *row.notes, *unmet))
+        own = [text for text in row.conditions if text not in common]
+        show_lines(f"  {text}" for text in (*missing, *own, *row.notes, *unmet))
     show_lines(common)

@@ -1,4 +1,4 @@
-"""The commands of the built-in experiments: their options become changes of a file."""
+"""The commands of the built-in experiments. Their options override settings in a TOML file."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import figure_columns, figure_text
 from minikafka.bench.file.sweep import read_sweep, typed_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
-from minikafka.cli.bench import BenchFiles, finish, run_file
-from minikafka.cli.failures import failures_of
-from minikafka.cli.parsing import one_of, parse_pairs
+from minikafka.cli.bench import BenchFiles, report_results, run_file
+from minikafka.cli.failures import translate_errors
+from minikafka.cli.parsing import parse_choice, parse_pairs
 from minikafka.harness.passwords import masked_values, password_mask
 
 _CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
@@ -75,7 +75,7 @@ _UNCLEAN_SETTING = {
     "target": "leader",
 }
 """The settings that `bench failover` sweeps, and that are fixed in the file of `bench unclean`."""
-_STRIKES = ("crash", "pause", "isolate", "partition")
+_OUTAGE_FAULTS = ("crash", "pause", "isolate", "partition")
 
 
 def built_in_files() -> dict[str, Path]:
@@ -89,7 +89,7 @@ def title_of(file: Path) -> str:
     return str(tomllib.loads(file.read_text("utf-8"))["title"])
 
 
-def changes_of(settings: Sequence[str]) -> dict[str, Any]:
+def parse_set_options(settings: Sequence[str]) -> dict[str, Any]:
     """Return the values of `--set`; raise ValueError."""
     return {key: typed_value(text) for key, text in parse_pairs("--set", settings).items()}
 
@@ -106,22 +106,22 @@ def run_built_in(
     """Run a built-in experiment with the values of its own flags; return the exit code."""
     command = f"minikafka bench {name}"
     file = built_in_files()[name]
-    with failures_of(command):
+    with translate_errors(command):
         derived = _DERIVED[name](flags) if name in _DERIVED else {}
         plain = {
-            key: _value(flag, flags[flag], is_list=key.startswith("sweep."))
+            key: _parse_flag_value(flag, flags[flag], is_list=key.startswith("sweep."))
             for key, flag in _KEYS[name].items()
             if flags[flag] is not None
         }
         # Later changes win: `--config` replaces a sweep of the same config.
-        changes = {"seed": seed, **plain, **derived, **changes_of(settings)}
+        changes = {"seed": seed, **plain, **derived, **parse_set_options(settings)}
     results = run_file(command, file, changes, files, is_virtual=is_virtual)
     is_failover = name in ("failover", "unclean")
     for row in results.rows:
         if is_failover:
             _judge_failover(row)
         elif name == "commit-frequency":
-            span = _commit_spans(flags).get(row.setting["commit"], "-")
+            span = _records_between_commits(flags).get(row.setting["commit"], "-")
             row.figures[f"records between two commits at {flags['rate']}/s"] = str(span)
     content = msgspec.to_builtins(results) | {
         "python": results.versions["python"],
@@ -129,30 +129,33 @@ def run_built_in(
     }
     if is_failover:
         for data, row in zip(content["rows"], results.rows, strict=True):
-            data |= _failover_keys(row)
-        return finish(command, results, files, content | _conditions(results, file, changes))
-    content["client"] = _value("client", flags.get("client", "confluent-kafka"))
+            data |= _failover_json_row(row)
+        return report_results(
+            command, results, files, content | _failover_json_header(results, file, changes)
+        )
+    content["client"] = _parse_flag_value("client", flags.get("client", "confluent-kafka"))
     columns = figure_columns(read_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
-    return finish(command, results, files, content, bars=next(iter(columns.items())))
+    return report_results(command, results, files, content, bars=next(iter(columns.items())))
 
 
-def _value(flag: str, typed: Any, *, is_list: bool = False) -> Any:
+def _parse_flag_value(flag: str, typed: Any, *, is_list: bool = False) -> Any:
     """Return the value of a flag in the file; for `A,B`, the list of the distinct values."""
     if is_list:
-        return list(dict.fromkeys(_value(flag, word) for word in typed.split(",")))
+        return list(dict.fromkeys(_parse_flag_value(flag, word) for word in typed.split(",")))
     if (choices := _CHOICES.get(flag)) is None:
         return typed
-    return choices[one_of(f"--{flag.replace('_', '-')}", typed.strip(), list(choices))]
+    return choices[parse_choice(f"--{flag.replace('_', '-')}", typed.strip(), list(choices))]
 
 
-def _failover(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _failover_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     for word in flags["fault"].split(",") if flags["processes"] else ():
-        one_of("--fault with --processes", word.strip(), ("kill", "pause"))
+        parse_choice("--fault with --processes", word.strip(), ("kill", "pause"))
     faults, targets, idempotence = (
-        _value(flag, flags[flag], is_list=True) for flag in ("fault", "target", "idempotence")
+        _parse_flag_value(flag, flags[flag], is_list=True)
+        for flag in ("fault", "target", "idempotence")
     )
     default = "all" if "on" in idempotence else "0,1,all"
-    acks = _value("acks", flags["acks"] or default, is_list=True)
+    acks = _parse_flag_value("acks", flags["acks"] or default, is_list=True)
     if "alone" in faults and targets != ["leader"]:
         raise ValueError("--fault alone needs --target leader")
     if "on" in idempotence and acks != ["all"]:
@@ -165,7 +168,7 @@ def _failover(flags: Mapping[str, Any]) -> dict[str, Any]:
     return changes
 
 
-def _slow_follower(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _slow_follower_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     changes = {}
     names = []
     for text in flags["delay"].split(","):
@@ -177,16 +180,16 @@ def _slow_follower(flags: Mapping[str, Any]) -> dict[str, Any]:
     return {**changes, "sweep.one follower": [*names, "cut off"]}
 
 
-def _coordinator(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _coordinator_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     return {
-        "sweep.consumers.commit": list(_commits(flags["commit"])),
+        "sweep.consumers.commit": list(_parse_commit_policies(flags["commit"])),
         "consumers.work_ms": 1000 / flags["rate"],
         "topics.orders.records": min(flags["rate"], 1_000) * 30 * (flags["faults"] + 1),
     }
 
 
-def _commit_frequency(flags: Mapping[str, Any]) -> dict[str, Any]:
-    spans = _commit_spans(flags)
+def _commit_frequency_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
+    spans = _records_between_commits(flags)
     changes: dict[str, Any] = {"sweep.commit": list(spans)}
     for name, records in spans.items():
         span_s = max(0.5, records / flags["rate"])
@@ -197,56 +200,58 @@ def _commit_frequency(flags: Mapping[str, Any]) -> dict[str, Any]:
 
 
 _DERIVED = {
-    "failover": _failover,
-    "slow-follower": _slow_follower,
-    "coordinator": _coordinator,
-    "commit-frequency": _commit_frequency,
+    "failover": _failover_overrides,
+    "slow-follower": _slow_follower_overrides,
+    "coordinator": _coordinator_overrides,
+    "commit-frequency": _commit_frequency_overrides,
 }
 """Functions that return the further changes of a file, which are computed from the flags."""
 
 
-def _commit_spans(flags: Mapping[str, Any]) -> dict[str, int]:
+def _records_between_commits(flags: Mapping[str, Any]) -> dict[str, int]:
     """Return the number of records between two commits, for each word of `--commit`."""
     return {
         name: rule.every or max(1, flags["rate"] * rule.interval_ms // 1000)
-        for name, rule in _commits(flags["commit"]).items()
+        for name, rule in _parse_commit_policies(flags["commit"]).items()
     }
 
 
-def _commits(text: str) -> dict[str, CommitPolicy]:
+def _parse_commit_policies(text: str) -> dict[str, CommitPolicy]:
     try:
-        return {each.strip(): CommitPolicy.of(each) for each in text.split(",")}
+        return {word.strip(): CommitPolicy.of(word) for word in text.split(",")}
     except ValueError as error:
         raise ValueError(f"--{error}") from None
 
 
-def _fault(row: ExperimentRow) -> str:
+def _fault_name(row: ExperimentRow) -> str:
     return row.setting.get("fault", "alone")
 
 
-def _strikes(row: ExperimentRow) -> list[FaultSpan]:
-    kinds = ("crash",) if _fault(row) == "alone" else _STRIKES
-    return [each for each in row.faults if each.do in kinds]
+def _outage_faults(row: ExperimentRow) -> list[FaultSpan]:
+    kinds = ("crash",) if _fault_name(row) == "alone" else _OUTAGE_FAULTS
+    return [fault for fault in row.faults if fault.do in kinds]
 
 
 def _judge_failover(row: ExperimentRow) -> None:
     """Add a violation if writes should have resumed and did not, and add the further columns."""
-    must_resume = int(row.settings.get(_MIN_ISR, 1)) < 3 and _fault(row) != "alone"
-    if must_resume and any(each.resumed_s is None for each in _strikes(row)):
+    must_resume = int(row.settings.get(_MIN_ISR, 1)) < 3 and _fault_name(row) != "alone"
+    if must_resume and any(fault.resumed_s is None for fault in _outage_faults(row)):
         row.violations.append("not-resumed")
         row.sentence += " Writes did not resume during the fault."
     known = row.setting | row.figures
     row.figures |= {k: v for k, v in _failover_columns(row).items() if k not in known}
 
 
-def _conditions(
+def _failover_json_header(
     results: ExperimentResults, file: Path, changes: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Return the keys beside `rows` that programs read from the JSON of `bench failover`."""
-    first, *others = (each.experiment for each in read_sweep(results.source, file, changes))
+    first, *others = (
+        sweep_row.experiment for sweep_row in read_sweep(results.source, file, changes)
+    )
     client = first.producers[0].config
     has_processes = first.cluster.processes
-    has_lag = any(each.do == "set_link" for row in results.rows for each in row.faults)
+    has_lag = any(fault.do == "set_link" for row in results.rows for fault in row.faults)
     lag_ms = round(changes.get("faults.lag.latency", 0) * 1000) if has_lag else 0
     return {
         "benchmark": "failover",
@@ -262,7 +267,7 @@ def _conditions(
             name: value
             for name, value in masked_values(first.cluster.config, password_mask(())).items()
             if all(
-                each.cluster.config.get(name) == first.cluster.config[name] for each in others
+                other.cluster.config.get(name) == first.cluster.config[name] for other in others
             )
         },
         # For librdkafka, the timeout of the socket is the one that ends a request.
@@ -272,7 +277,11 @@ def _conditions(
         "client_metadata_max_age_ms": client["metadata.max.age.ms"],
         "plan": f"{'One process per broker' if has_processes else 'All brokers in one process'}. "
         f"Faults per row: {first.rounds}.",
-        "faults": {_fault(row): each.text for row in results.rows for each in _strikes(row)},
+        "faults": {
+            _fault_name(row): fault.text
+            for row in results.rows
+            for fault in _outage_faults(row)
+        },
     }
 
 
@@ -292,38 +301,38 @@ def _failover_columns(row: ExperimentRow) -> dict[str, str]:
     }
 
 
-def _failover_keys(row: ExperimentRow) -> dict[str, Any]:
+def _failover_json_row(row: ExperimentRow) -> dict[str, Any]:
     """Return the keys of a row that programs read from the JSON of `bench failover`."""
-    strikes = _strikes(row)
+    outages = _outage_faults(row)
     setting = _UNCLEAN_SETTING | row.setting
 
-    def since(name: str) -> list[float | None]:
-        times = ((getattr(each, name), each.at_s) for each in strikes)
+    def seconds_since_fault(name: str) -> list[float | None]:
+        times = ((getattr(fault, name), fault.at_s) for fault in outages)
         return [None if time_s is None else round(time_s - at_s, 3) for time_s, at_s in times]
 
     spans = [
         {
-            **msgspec.to_builtins(each),
-            "victim": each.brokers[0],
-            "healed_s": each.ended_s,
-            "over_s": each.in_sync_s or row.recovered_s,
+            **msgspec.to_builtins(fault),
+            "victim": fault.brokers[0],
+            "healed_s": fault.ended_s,
+            "over_s": fault.in_sync_s or row.recovered_s,
         }
-        for each in strikes
+        for fault in outages
     ]
     return {
         "setting": {
             "acks": int(setting["acks"].replace("all", "-1")),
             "min_insync_replicas": int(setting["min.insync.replicas"]),
             "unclean": setting["unclean elections"] == "on",
-            "fault": _fault(row),
+            "fault": _fault_name(row),
             "target": setting["target"],
             "client": setting["client"].removesuffix("-kafka"),
         },
         "latency_ms": {**msgspec.structs.asdict(row.latency_ms), **row.latency_by_phase_ms},
         "spans": spans,
-        "failover_s": since("led_s"),
-        "controller_s": since("controlled_s"),
-        "resumed_s": since("resumed_s"),
+        "failover_s": seconds_since_fault("led_s"),
+        "controller_s": seconds_since_fault("controlled_s"),
+        "resumed_s": seconds_since_fault("resumed_s"),
         "unavailable_s": [
             max(
                 (
@@ -333,6 +342,6 @@ def _failover_keys(row: ExperimentRow) -> dict[str, Any]:
                 ),
                 default=0.0,
             )
-            for at_s, over_s in ((each["at_s"], each["over_s"]) for each in spans)
+            for at_s, over_s in ((fault["at_s"], fault["over_s"]) for fault in spans)
         ],
     }

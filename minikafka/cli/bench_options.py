@@ -82,7 +82,7 @@ Settings = Annotated[
 
 
 @bench_app.callback(invoke_without_command=True)
-def _bench(context: typer.Context) -> None:
+def _list_experiments_by_default(context: typer.Context) -> None:
     """Measure how faults affect clients under load."""
     if context.invoked_subcommand is None:
         from minikafka.cli.bench_built_in import built_in_files, title_of
@@ -122,20 +122,20 @@ def bench_run(
     """
     from pathlib import Path
 
-    from minikafka.cli.bench import BenchFiles, finish, run_file
-    from minikafka.cli.bench_built_in import changes_of
-    from minikafka.cli.engines import scheduler_of
-    from minikafka.cli.failures import failures_of
+    from minikafka.cli.bench import BenchFiles, report_results, run_file
+    from minikafka.cli.bench_built_in import parse_set_options
+    from minikafka.cli.engines import resolve_dask_scheduler
+    from minikafka.cli.failures import translate_errors
 
     command = "minikafka bench run"
     files = BenchFiles(json_file, report, chart)
-    with failures_of(command):
-        changes = changes_of(settings or ())
-    address = scheduler_of(command, engine, scheduler)
+    with translate_errors(command):
+        changes = parse_set_options(settings or ())
+    address = resolve_dask_scheduler(command, engine, scheduler)
     results = run_file(
         command, Path(file), changes, files, is_virtual=virtual, scheduler=address
     )
-    return finish(command, results, files)
+    return report_results(command, results, files)
 
 
 @bench_app.command("show")
@@ -144,17 +144,17 @@ def bench_show(
 ) -> int:
     """Print a built-in experiment, as a starting point for your own."""
     from minikafka.cli.bench_built_in import built_in_files
-    from minikafka.cli.failures import failures_of
+    from minikafka.cli.failures import translate_errors
     from minikafka.cli.output import show_text
-    from minikafka.cli.parsing import one_of
+    from minikafka.cli.parsing import parse_choice
 
     files = built_in_files()
-    with failures_of("minikafka bench show"):
-        show_text(files[one_of("NAME", name, list(files))].read_text("utf-8").rstrip())
+    with translate_errors("minikafka bench show"):
+        show_text(files[parse_choice("NAME", name, list(files))].read_text("utf-8").rstrip())
     return 0
 
 
-def _built_in(
+def _built_in_experiment_runner(
     seed: Seed = 0,
     virtual: Virtual = False,
     settings: Settings = None,
@@ -171,7 +171,7 @@ def _built_in(
 
 
 @bench_app.command("failover")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_failover(
     built_in: Any,
     acks: Annotated[
@@ -223,7 +223,7 @@ def bench_failover(
 
 
 @bench_app.command("slow-follower")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_slow_follower(
     built_in: Any,
     acks: Acks = "1,all",
@@ -244,7 +244,7 @@ def bench_slow_follower(
 
 
 @bench_app.command("rolling-restart")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_rolling_restart(
     built_in: Any,
     acks: Acks = "1,all",
@@ -262,7 +262,7 @@ def bench_rolling_restart(
 
 
 @bench_app.command("unclean")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_unclean(
     built_in: Any,
     unclean: Unclean = "off,on",
@@ -275,7 +275,7 @@ def bench_unclean(
 
 
 @bench_app.command("coordinator")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_coordinator(
     built_in: Any,
     commit: Commits = "each,auto-1000",
@@ -290,7 +290,7 @@ def bench_coordinator(
 
 
 @bench_app.command("rebalance")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_rebalance(
     built_in: Any,
     protocol: Annotated[
@@ -306,7 +306,7 @@ def bench_rebalance(
 
 
 @bench_app.command("commit-frequency")
-@with_options_of(_built_in)
+@with_options_of(_built_in_experiment_runner)
 def bench_commit_frequency(
     built_in: Any,
     commit: Commits = "each,every-100,auto-1000,auto-5000",

@@ -51,9 +51,9 @@ def cluster_id_at(
 ) -> str | None:
     """Return the cluster id that the brokers report."""
 
-    async def ask() -> str | None:
+    async def fetch_cluster_id() -> str | None:
         cluster = await connect(servers, security, timeout_s)
         await cluster.close()
         return cluster.cluster_id
 
-    return asyncio.run(ask())
+    return asyncio.run(fetch_cluster_id())

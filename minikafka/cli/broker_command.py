@@ -14,16 +14,16 @@ from pathlib import Path
 from typing import Any
 
 from minikafka.cli.broker_settings import (
-    access_lines,
     broker_properties,
-    note_without_effect,
-    read_image,
+    format_client_access,
+    read_container_settings,
     show_warnings,
+    warn_about_unused_settings,
 )
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
-from minikafka.cli.running import collect_rarely, run_until_signal
+from minikafka.cli.running import reduce_garbage_collection, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_id, provided_config
 from minikafka.cluster.importing.segment_files import ImportRefused
@@ -51,14 +51,14 @@ from minikafka.system import expand_home
 COMMAND = "minikafka broker"
 HOST = "127.0.0.1"
 PORT = 9092
-_OF_THIS_NODE = ("node.id", "broker.id")
+_NODE_ID_CONFIGS = ("node.id", "broker.id")
 SOLE_VOTER = ("127.0.0.1", 9193)
 """The address of a broker whose variables name no voters, as in a cluster with ZooKeeper."""
 TIMEOUT_S = 3.0
 """Time until a broker that has not found its controller prints a note."""
 
 
-def broker(typed: BrokerArguments) -> int:
+def broker(arguments: BrokerArguments) -> int:
     """Run one broker until a signal; 0 after a controlled shutdown.
 
     Raises:
@@ -67,45 +67,45 @@ def broker(typed: BrokerArguments) -> int:
             broker could not join the cluster, or its disk failed.
     """
     try:
-        options = _options(typed)
+        options = _resolve_options(arguments)
         servers = _bootstrap_servers(options)
     except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
     return run_until_signal(_serve(options, servers), hurry=True)
 
 
-def _options(typed: BrokerArguments) -> StandaloneOptions:
-    if typed.data == "":
+def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
+    if arguments.data == "":
         raise ValueError("--data must not be empty; leave it out to keep the logs in memory")
-    if typed.data is not None and Path(typed.data).is_file():
-        raise ValueError(f"--data must be a directory, not the file {typed.data}")
-    if typed.cluster_id is not None and not typed.cluster_id.strip():
+    if arguments.data is not None and Path(arguments.data).is_file():
+        raise ValueError(f"--data must be a directory, not the file {arguments.data}")
+    if arguments.cluster_id is not None and not arguments.cluster_id.strip():
         raise ValueError("--cluster-id must not be empty")
-    check_host("--advertised-host", typed.advertised_host or "")
-    image = read_image(COMMAND) if typed.from_env else None
+    check_host("--advertised-host", arguments.advertised_host or "")
+    image = read_container_settings(COMMAND) if arguments.from_env else None
     config = broker_properties(
-        typed.properties,
-        parse_pairs("--config", typed.config),
-        has_address=typed.listen is not None,
-        has_security=typed.security is not None,
+        arguments.properties,
+        parse_pairs("--config", arguments.config),
+        has_address=arguments.listen is not None,
+        has_security=arguments.security is not None,
         variables=image.config if image else None,
     )
     config = provided_config(config)
-    node_id = _node_id(typed, config)
-    broker_listen = typed.broker_listen
+    node_id = _resolve_node_id(arguments, config)
+    broker_listen = arguments.broker_listen
     directories = config.get("log.dirs") or config.get("log.dir") or ""
-    data = typed.data or directories.split(",")[0].strip()
-    unused = (
-        (*image.without_effect, *["KAFKA_CREATE_TOPICS"] * bool(image.topics)) if image else ()
-    )
-    note_without_effect(COMMAND, config, unused)
-    if typed.from_env and config.get("process.roles", "").strip() == "controller":
+    data = arguments.data or directories.split(",")[0].strip()
+    unused = list(image.without_effect) if image else []
+    if image and image.topics:
+        unused.append("KAFKA_CREATE_TOPICS")
+    warn_about_unused_settings(COMMAND, config, unused)
+    if arguments.from_env and config.get("process.roles", "").strip() == "controller":
         # Clients could not reach it: a compose file publishes no port of a controller.
         config.setdefault(REGISTERS, "false")
-    users = parse_pairs("--user", typed.users, "NAME=PASSWORD")
-    voters = _voters(typed, config, node_id)
+    users = parse_pairs("--user", arguments.users, "NAME=PASSWORD")
+    voters = _resolve_voters(arguments, config, node_id)
     configured = controller_listener(config)
-    if typed.listen is not None and configured == ("", 0):
+    if arguments.listen is not None and configured == ("", 0):
         # The option has replaced the addresses of the file.
         configured = None
     return StandaloneOptions(
@@ -115,58 +115,69 @@ def _options(typed: BrokerArguments) -> StandaloneOptions:
         if broker_listen is None
         else parse_address("--broker-listen", broker_listen),
         data=Path(expand_home(data)) if data else None,
-        cluster_id=typed.cluster_id or (image.cluster_id if image else None),
-        config={name: text for name, text in config.items() if name not in _OF_THIS_NODE},
-        listeners=_listeners(typed, config),
-        release=NEWEST_RELEASE if typed.version is None else release_name(typed.version),
-        import_from=tuple(Path(expand_home(each)) for each in typed.import_from),
+        cluster_id=arguments.cluster_id or (image.cluster_id if image else None),
+        config={name: text for name, text in config.items() if name not in _NODE_ID_CONFIGS},
+        listeners=_resolve_listeners(arguments, config),
+        release=NEWEST_RELEASE
+        if arguments.version is None
+        else release_name(arguments.version),
+        import_from=tuple(Path(expand_home(path)) for path in arguments.import_from),
         users=users or (image.users if image else None) or None,
     )
 
 
-def _node_id(typed: BrokerArguments, config: Mapping[str, str]) -> int:
+def _resolve_node_id(arguments: BrokerArguments, config: Mapping[str, str]) -> int:
     text = config.get("node.id") or config.get("broker.id") or ""
-    if typed.node_id is not None:
-        return typed.node_id
-    if typed.from_env:
+    if arguments.node_id is not None:
+        return arguments.node_id
+    if arguments.from_env:
         return first_id(config)
     if not (text.isascii() and text.isdecimal()):
         raise ValueError("--node-id is missing; give it, or --properties FILE with node.id")
     return int(text)
 
 
-def _listeners(typed: BrokerArguments, config: Mapping[str, str]) -> tuple[ClientListener, ...]:
+def _resolve_listeners(
+    arguments: BrokerArguments, config: Mapping[str, str]
+) -> tuple[ClientListener, ...]:
     """Return the listeners for clients."""
-    found = client_listeners(config, typed.advertised_host)
-    if typed.listen is None and found and "listeners" in config:
-        if typed.security is not None:
+    configured = client_listeners(config, arguments.advertised_host)
+    if arguments.listen is None and configured and "listeners" in config:
+        if arguments.security is not None:
             raise ValueError(
                 "give --security or the config listeners, not both: listener.security.protocol.map "
                 "sets the protocol of each listener"
             )
-        return found
+        return configured
     # A dedicated controller of Kafka has no listener for clients.
     port = 0 if "listeners" in config else PORT
-    address = parse_address("--listen", typed.listen or f"{HOST}:{port}")
+    address = parse_address("--listen", arguments.listen or f"{HOST}:{port}")
     link = secured_controller_listener(config, address[0])
-    if link is not None and "listeners" in config and not found and typed.security is None:
+    if (
+        link is not None
+        and "listeners" in config
+        and not configured
+        and arguments.security is None
+    ):
         # The listener that it gets here must not be a way around its TLS and SASL.
-        found = (link,)
-    protocol = security_protocol(typed.security)
-    return listeners_at(*address, found, typed.advertised_host, protocol)
+        configured = (link,)
+    protocol = security_protocol(arguments.security)
+    return listeners_at(*address, configured, arguments.advertised_host, protocol)
 
 
-def _voters(
-    typed: BrokerArguments, config: Mapping[str, str], node_id: int
+def _resolve_voters(
+    arguments: BrokerArguments, config: Mapping[str, str], node_id: int
 ) -> dict[int, Address]:
     """Return the voters that are given; none if a running controller has to name them."""
-    text = typed.voters or config.get("controller.quorum.voters")
+    text = arguments.voters or config.get("controller.quorum.voters")
     if text:
         return parse_voters(text)
     servers = config.get("controller.quorum.bootstrap.servers", "").split(",")
     alone = "controller" in config.get("process.roles", "controller")
-    if typed.from_env and alone and servers == [""]:
-        given = typed.broker_listen and parse_address("--broker-listen", typed.broker_listen)
+    if arguments.from_env and alone and servers == [""]:
+        given = arguments.broker_listen and parse_address(
+            "--broker-listen", arguments.broker_listen
+        )
         return {node_id: given or SOLE_VOTER}
     if not alone or servers == [""]:
         return {}
@@ -191,7 +202,9 @@ def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
     return [parse_address(name, server) for server in text.split(",") if server.strip()]
 
 
-async def _with_voters(options: StandaloneOptions, servers: list[Address]) -> StandaloneOptions:
+async def _discover_voters(
+    options: StandaloneOptions, servers: list[Address]
+) -> StandaloneOptions:
     """Return the options with the voters that one of the servers names."""
     from minikafka.cluster.client.voter_discovery import find_voters
 
@@ -218,7 +231,7 @@ async def _with_voters(options: StandaloneOptions, servers: list[Address]) -> St
 
 async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     try:
-        options = await _with_voters(options, servers) if servers else options
+        options = await _discover_voters(options, servers) if servers else options
         running = StandaloneBroker(options)
     except (DataDirectoryRefused, ImportRefused) as error:
         raise CommandFailed(COMMAND, str(error)) from error
@@ -227,12 +240,12 @@ async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     except OSError as error:
         message = f"cannot use the directory {options.data}: {error.strerror or error}"
         raise CommandFailed(COMMAND, message) from error
-    _halt_in_one_line(running)
+    _install_fatal_error_handler(running)
     try:
         show_warnings(COMMAND, running.security.warnings)
         await _start(running)
-        collect_rarely()
-        sys.stdout.write(_ready_lines(running))
+        reduce_garbage_collection()
+        sys.stdout.write(_format_ready_message(running))
         sys.stdout.flush()
         try:
             await running.failed
@@ -244,12 +257,12 @@ async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     return 0
 
 
-def _halt_in_one_line(running: StandaloneBroker) -> None:
+def _install_fatal_error_handler(running: StandaloneBroker) -> None:
     """Keep the event loop from printing tracebacks for the two failures that halt a broker."""
     loop = asyncio.get_running_loop()
     report = loop.get_exception_handler() or type(loop).default_exception_handler
 
-    def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    def handle_loop_exception(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         error = context.get("exception")
         if isinstance(error, QuorumDataLost):
             # No orderly stop: it would follow the decisions of that controller.
@@ -263,15 +276,15 @@ def _halt_in_one_line(running: StandaloneBroker) -> None:
         if not (is_storage_error(error) and running.failed.done()):
             report(loop, context)
 
-    loop.set_exception_handler(handle)
+    loop.set_exception_handler(handle_loop_exception)
 
 
-def _ready_lines(running: StandaloneBroker) -> str:
+def _format_ready_message(running: StandaloneBroker) -> str:
     if not running.node.config.broker_registration_enable:
         return f"controller={running.options.node_id}\n"
     _, *others = running.node.addresses.items()
     lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-    lines.append(access_lines(COMMAND, running.access))
+    lines.append(format_client_access(COMMAND, running.access))
     return f"bootstrap.servers={running.address}\n{''.join(lines)}"
 
 
@@ -281,32 +294,32 @@ async def _start(running: StandaloneBroker) -> None:
     except DataDirectoryRefused as error:
         raise CommandFailed(COMMAND, str(error)) from error
     except OSError as error:
-        raise CommandFailed(COMMAND, _listen_failure(error)) from error
+        raise CommandFailed(COMMAND, _describe_listen_error(error)) from error
     except (ValueError, ImportError) as error:
         # The voters form no valid quorum, or a keystore or a key set cannot be read.
         raise UsageFailed(COMMAND, str(error)) from error
-    note = asyncio.get_running_loop().call_later(TIMEOUT_S, _note_waiting, running)
+    note = asyncio.get_running_loop().call_later(TIMEOUT_S, _explain_slow_start, running)
     try:
         await running.ready()
     except (TimeoutError, DataDirectoryRefused) as error:
         raise CommandFailed(COMMAND, str(error)) from error
     except OSError as error:
-        raise CommandFailed(COMMAND, _listen_failure(error)) from error
+        raise CommandFailed(COMMAND, _describe_listen_error(error)) from error
     finally:
         note.cancel()
 
 
-def _listen_failure(error: OSError) -> str:
+def _describe_listen_error(error: OSError) -> str:
     """Return the problem and the fix; asyncio's own message has the address as a tuple."""
     reason = error.strerror or str(error)
     address = re.search(r"\('([^']+)', (\d+)", reason)
     if error.errno != errno.EADDRINUSE or address is None:
         return f"cannot listen: {reason}"
-    place = address_text(address[1], int(address[2]))
-    return f"cannot listen: {place} is in use; stop the process that uses it, or choose another port"
+    host_and_port = address_text(address[1], int(address[2]))
+    return f"cannot listen: {host_and_port} is in use; stop the process that uses it, or choose another port"
 
 
-def _note_waiting(running: StandaloneBroker) -> None:
+def _explain_slow_start(running: StandaloneBroker) -> None:
     node = running.options.node_id
     voters = ",".join(
         f"{voter}@{host}:{port}" for voter, (host, port) in running.options.voters.items()

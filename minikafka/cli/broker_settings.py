@@ -33,7 +33,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         option: the option that names the file.
 
     Raises:
-        ValueError: the file cannot be read, or is no properties file.
+        ValueError: the file cannot be read, or is not a properties file.
     """
     try:
         data = Path(expand_home(path)).read_bytes()
@@ -75,17 +75,20 @@ def broker_properties(
         both = {
             name: text for name, text in (config | {**typed}).items() if name.startswith(needed)
         }
-        found = {} if has_security or "listeners" in typed else provided_config(both)
-        keeps = has_secured_listener(found)
+        resolved = {} if has_security or "listeners" in typed else provided_config(both)
+        keeps = has_secured_listener(resolved)
         dropped = LISTENER_CONFIGS[:2] if keeps else LISTENER_CONFIGS
         config = {name: text for name, text in config.items() if name not in dropped}
         if keeps:
-            names = (each.partition(":")[0].strip() for each in found["listeners"].split(","))
+            names = (
+                listener.partition(":")[0].strip()
+                for listener in resolved["listeners"].split(",")
+            )
             config["listeners"] = ",".join(f"{name}://:0" for name in names if name)
     return config | {**typed}
 
 
-def read_image(command: str) -> ImageSettings:
+def read_container_settings(command: str) -> ImageSettings:
     """Return the settings of `--from-env`, and warn if they need ZooKeeper to form a cluster.
 
     Raises:
@@ -109,7 +112,7 @@ def show_warnings(command: str, lines: Iterable[str]) -> None:
         sys.stderr.write(f"{command}: {printable(line)}\n")
 
 
-def access_lines(command: str, access: ClientAccess) -> str:
+def format_client_access(command: str, access: ClientAccess) -> str:
     """Return the security settings of a Java client as lines of a properties file.
 
     If a client needs more to log in, write a line about that.
@@ -118,19 +121,19 @@ def access_lines(command: str, access: ClientAccess) -> str:
 
     if access.lacks:
         show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])
-    return security_lines(client_settings("java", access))
+    return format_security_properties(client_settings("java", access))
 
 
-def security_lines(settings: Mapping[str, str]) -> str:
+def format_security_properties(settings: Mapping[str, str]) -> str:
     """Return the settings of a Java client that concern security, as lines of a properties file."""
     return "".join(
-        f"{name}={''.join(map(_escaped, text))}\n"
+        f"{name}={''.join(map(_escape_for_properties, text))}\n"
         for name, text in settings.items()
         if name != "bootstrap.servers"
     )
 
 
-def _escaped(character: str) -> str:
+def _escape_for_properties(character: str) -> str:
     """Return a character as Java reads it: `\\` is doubled, and non-ASCII is escaped."""
     if character.isascii():
         return character * 2 if character == "\\" else character
@@ -138,7 +141,7 @@ def _escaped(character: str) -> str:
     return "".join(f"\\u{units[start : start + 4]}" for start in range(0, len(units), 4))
 
 
-def note_without_effect(
+def warn_about_unused_settings(
     command: str, config: Mapping[str, str], more: Iterable[str] = ()
 ) -> None:
     """Write one line that lists the settings without effect, if there are any.

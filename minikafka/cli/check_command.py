@@ -17,10 +17,10 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
 from minikafka.check.checking import CheckInterrupted, verdict_for
 from minikafka.check.verdict import Progress, Verdict
-from minikafka.cli.engines import scheduler_of
+from minikafka.cli.engines import resolve_dask_scheduler
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import progress_bar, show_note, show_text
-from minikafka.cli.running import interrupts, run_until_signal
+from minikafka.cli.running import interrupt_on_signals, run_until_signal
 from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
 
 COMMAND = "minikafka check"
@@ -43,13 +43,13 @@ def check_command(
     signals: list[int] = []
     try:
         options = read_options(name, given)
-        _note_dropped_pairs(options)
-        scheduler_of(COMMAND, options.engine, options.scheduler)
+        _warn_about_replaced_options(options)
+        resolve_dask_scheduler(COMMAND, options.engine, options.scheduler)
         with (
-            interrupts() as signals,
-            _progress(1 if options.episode else len(options.seeds)) as progress,
+            interrupt_on_signals() as signals,
+            _show_progress(1 if options.episode else len(options.seeds)) as progress,
         ):
-            verdict = verdict_for(options, progress, partial(_drive, signals))
+            verdict = verdict_for(options, progress, partial(_run_interruptibly, signals))
     except CheckImpossible as error:
         for line in error.output:
             show_note(line)
@@ -57,14 +57,14 @@ def check_command(
     except KeyboardInterrupt as interruption:
         with suppress(OSError):  # after SIGHUP, the terminal is gone
             if isinstance(interruption, CheckInterrupted) and interruption.verdict:
-                _show(interruption.verdict, as_json=as_json)
+                _print_verdict(interruption.verdict, as_json=as_json)
             show_note(f"{COMMAND}: interrupted, so there is no verdict")
         return 128 + next(iter(signals), signal.SIGINT)
-    _show(verdict, as_json=as_json)
+    _print_verdict(verdict, as_json=as_json)
     return 1 if verdict.findings else 0
 
 
-def _note_dropped_pairs(options: CheckOptions) -> None:
+def _warn_about_replaced_options(options: CheckOptions) -> None:
     """Name the variables, headers and configs of a named check that an option has replaced."""
     stored = read_options(options.name, {}, whole=False)
     for option in PAIR_OPTIONS:
@@ -79,7 +79,7 @@ def _note_dropped_pairs(options: CheckOptions) -> None:
             )
 
 
-def _show(verdict: Verdict, *, as_json: bool) -> None:
+def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
     try:
         show_text(json.dumps(verdict.as_dict()) if as_json else verdict.text())
     except OSError as error:
@@ -89,11 +89,11 @@ def _show(verdict: Verdict, *, as_json: bool) -> None:
         drop_output()
 
 
-def _drive(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
+def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
     """Return the result of a coroutine. A signal cancels it, so that it ends its processes.
 
     Args:
-        received: the list of `interrupts`.
+        received: the list of `interrupt_on_signals`.
     """
     results = []
     numbers = interrupting_signals()
@@ -162,7 +162,7 @@ class _BarProgress(_LogProgress):
 
 
 @contextmanager
-def _progress(runs: int) -> Iterator[Progress]:
+def _show_progress(runs: int) -> Iterator[Progress]:
     """Show a progress bar on a terminal, and lines in a log."""
     if not sys.stderr.isatty():
         yield _LogProgress(runs)

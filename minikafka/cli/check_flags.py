@@ -20,9 +20,7 @@ def _option(panel: str, metavar: str, text: str, *names: str) -> Any:
 
 Engine = Annotated[
     str | None,
-    typer.Option(
-        metavar="NAME", help="Where the runs take place: local (the default) or dask."
-    ),
+    typer.Option(metavar="NAME", help="Where to run: local (the default) or dask."),
 ]
 Scheduler = Annotated[
     str | None,
@@ -45,7 +43,7 @@ Topic = Annotated[
     _option(
         _INPUT,
         "NAME[:PARTITIONS]",
-        "Input topic; repeatable. Default: the topics that the application subscribes to, with 3 partitions each.",
+        "Input topic. Can be repeated. Default: the topics that the application subscribes to, with 3 partitions each.",
     ),
 ]
 Records = Annotated[
@@ -53,7 +51,7 @@ Records = Annotated[
     _option(
         _INPUT,
         "N",
-        "Number of input records in each run. Default: 50, more if episodes share a run, or all records of a file.",
+        "Number of input records in each run. Default: 50, or more if a run includes several faults. With an input file, all of its records.",
     ),
 ]
 Input = Annotated[
@@ -61,12 +59,20 @@ Input = Annotated[
     _option(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
-        "Template for the value of each record, with {id}, {uuid}, {n} and {n%K}, or a file with one value per line; repeatable.",
+        "Template for the value of each record, with {id}, {uuid}, {n} and {n%K}, or a file with one value per line. Can be repeated.",
     ),
 ]
-Key = Annotated[Text, _option(_INPUT, "TEMPLATE", "Key of each record. Default: {id}.")]
+Key = Annotated[
+    Text,
+    _option(_INPUT, "TEMPLATE", "Template for the key of each input record. Default: {id}."),
+]
 Header = Annotated[
-    Texts, _option(_INPUT, "NAME=TEMPLATE", "Header of each record or request; repeatable.")
+    Texts,
+    _option(
+        _INPUT,
+        "NAME=TEMPLATE",
+        "Add a header to each input record or HTTP request. Can be repeated.",
+    ),
 ]
 Feed = Annotated[
     Text,
@@ -89,7 +95,7 @@ Schema = Annotated[
     _option(
         _INPUT,
         "[TOPIC=]FILE",
-        "Encode the input with an .avsc, .proto or JSON Schema file, through a registry; repeatable.",
+        "Encode the input with an .avsc, .proto or JSON Schema file, through a registry. Can be repeated.",
     ),
 ]
 Output = Annotated[
@@ -97,7 +103,7 @@ Output = Annotated[
     _option(
         _RESULTS,
         "TOPIC",
-        "Topic that contains the results; repeatable. Default: every topic that the application writes to.",
+        "Topic that contains the results. Can be repeated. Default: every topic that the application writes to.",
     ),
 ]
 DeadLetters = Annotated[
@@ -105,7 +111,7 @@ DeadLetters = Annotated[
     _option(
         _RESULTS,
         "TOPIC",
-        "Dead-letter topic. A record that ends up there does not count as lost; repeatable.",
+        "Dead-letter topic. A record that ends up there does not count as lost. Can be repeated.",
     ),
 ]
 Results = Annotated[
@@ -129,7 +135,7 @@ Ignore = Annotated[
     _option(
         _RESULTS,
         "FIELD",
-        "Leave this field or column of the results out of the comparison; repeatable.",
+        "Leave this field or column of the results out of the comparison. Can be repeated.",
     ),
 ]
 AtLeastOnce = Annotated[
@@ -137,7 +143,7 @@ AtLeastOnce = Annotated[
     _option(
         _RESULTS,
         "",
-        "Accept all repeated results; the same as --repeats any.",
+        "Accept duplicate results. This is the same as --repeats any.",
         "--at-least-once",
     ),
 ]
@@ -146,7 +152,7 @@ Repeats = Annotated[
     _option(
         _RESULTS,
         "none|unavoidable|any",
-        "Which repeated results to accept. A repeat is unavoidable after a fault such as a kill, but not after an orderly rebalance. Default: none.",
+        "Which duplicate results to accept. A duplicate is unavoidable after a fault such as a kill, but not after an orderly rebalance. Default: none.",
     ),
 ]
 Late = Annotated[
@@ -154,7 +160,7 @@ Late = Annotated[
     _option(
         _RESULTS,
         "SECONDS",
-        "Wait this long for a result that is missing after its commit or after a restart.",
+        "How long to wait for a missing result after the record's offset is committed, or after a restart.",
     ),
 ]
 Env = Annotated[
@@ -162,7 +168,7 @@ Env = Annotated[
     _option(
         _PROGRAM,
         "NAME=VALUE",
-        "Environment variable, for example BROKER={address}; repeatable.",
+        "Set an environment variable for the program, such as BROKER={address}. Can be repeated.",
     ),
 ]
 File = Annotated[
@@ -170,7 +176,7 @@ File = Annotated[
     _option(
         _PROGRAM,
         "TEMPLATE",
-        "Config file with placeholders, which is written to {dir}; repeatable.",
+        "Fill in the placeholders of this config file, and write the copy to {dir}. Can be repeated.",
     ),
 ]
 Address = Annotated[
@@ -195,7 +201,9 @@ StartTimeout = Annotated[
 Timeout = Annotated[
     float | None,
     _option(
-        _PROGRAM, "SECONDS", "Time limit for the program's work in each episode. Default: 120."
+        _PROGRAM,
+        "SECONDS",
+        "Time limit for the program to process the input of each episode (a backlog of records with one or two faults). Default: 120.",
     ),
 ]
 Config = Annotated[
@@ -203,7 +211,7 @@ Config = Annotated[
     _option(
         _RUNS,
         "KEY=VALUE",
-        "Broker config under Kafka's name, for example min.insync.replicas=1; repeatable.",
+        "Set a Kafka broker config, such as min.insync.replicas=1. Can be repeated.",
     ),
 ]
 Fault = Annotated[
@@ -211,10 +219,12 @@ Fault = Annotated[
     _option(
         _RUNS,
         "NAME",
-        "Inject only this fault, such as kill or pause; repeatable. 'all' also makes the optional faults count.",
+        "Inject only this fault, such as kill or pause. Can be repeated. 'all' requires the program to survive every fault, including abort-input and bad-record.",
     ),
 ]
-SkipFault = Annotated[Texts, _option(_RUNS, "NAME", "Leave this fault out; repeatable.")]
+SkipFault = Annotated[
+    Texts, _option(_RUNS, "NAME", "Do not inject this fault. Can be repeated.")
+]
 Runs = Annotated[
     int | None,
     _option(
@@ -225,7 +235,12 @@ Runs = Annotated[
 ]
 Seed = Annotated[int | None, _option(_RUNS, "N", "Run only the fault that this seed selects.")]
 Episode = Annotated[
-    Text, _option(_RUNS, "NAME", "Run only this episode, such as error-middle+rebalance.")
+    Text,
+    _option(
+        _RUNS,
+        "NAME",
+        "Run only this episode (a backlog of records with one or two faults), such as error-middle+rebalance.",
+    ),
 ]
 Jobs = Annotated[
     int | None,
@@ -235,7 +250,7 @@ Jobs = Annotated[
         "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU.",
     ),
 ]
-Json = Annotated[bool, _option(_RUNS, "", "Print one JSON object.", "--json")]
+Json = Annotated[bool, _option(_RUNS, "", "Print the verdict as JSON.", "--json")]
 Junit = Annotated[Text, _option(_RUNS, "FILE", "Write the verdict as JUnit XML.")]
 Report = Annotated[
     Text, _option(_RUNS, "FILE.html", "Write the verdict as an HTML page with diagrams.")
@@ -286,13 +301,16 @@ def check(
     Example: minikafka check --topic orders --output invoices -- python worker.py
 
     A program runs as a process, and an aiokafka application in a simulation. Arguments, --env,
-    --file and commands can have the placeholders {address}, {addresses}, {host}, {port},
-    {registry}, {http}, {dir}, {run}, {instance} and {free_port}. {via:HOST:PORT} lets the check disturb a database.
+    --file and commands can contain the placeholders {address}, {addresses}, {host}, {port},
+    {registry}, {http}, {dir}, {run}, {instance} and {free_port}. To inject faults into a database
+    connection, write its address as {via:HOST:PORT}.
     """
     from minikafka.cli.check_command import check_command
 
     given = {
-        name: each for name, each in context.params.items() if each is not False and each != ()
+        name: value
+        for name, value in context.params.items()
+        if value is not False and value != ()
     }
     del given["application"]
     given.pop("as_json", None)

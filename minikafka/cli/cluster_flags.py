@@ -12,7 +12,7 @@ from typing import Annotated, Any, NamedTuple, TypeVar
 import typer
 from msgspec import Struct, structs
 
-from minikafka.cli.up_options import BrokerArguments, UpOptions, spellings
+from minikafka.cli.up_options import BrokerArguments, UpOptions, flags_for_field
 
 S = TypeVar("S", bound=Struct)
 
@@ -192,12 +192,16 @@ _BROKER = {
 }
 
 
-def _options(kind: type[S], sections: Mapping[str, Mapping[str, _Help]]) -> Callable[..., S]:
+def _make_options_function(
+    kind: type[S], sections: Mapping[str, Mapping[str, _Help]]
+) -> Callable[..., S]:
     """Return a function for `with_options_of`, with an option for each field that has a help."""
 
-    def options(**given: Any) -> S:
+    def collect_options(**given: Any) -> S:
         values = {name: value for name, value in given.items() if value is not None}
-        lists = {name: tuple(each) for name, each in values.items() if isinstance(each, list)}
+        lists = {
+            name: tuple(value) for name, value in values.items() if isinstance(value, list)
+        }
         return kind(**values | lists)
 
     fields = {field.name: field for field in structs.fields(kind)}
@@ -206,7 +210,9 @@ def _options(kind: type[S], sections: Mapping[str, Mapping[str, _Help]]) -> Call
     for name, title in titles.items():
         text, metavar, least, most = sections[title][name]
         # `broker` had only `--set` at first, so its help keeps that spelling in front.
-        flags = spellings(name)[::-1] if kind is BrokerArguments else spellings(name)
+        flags = (
+            flags_for_field(name)[::-1] if kind is BrokerArguments else flags_for_field(name)
+        )
         option = typer.Option(
             *flags, metavar=metavar, help=text, min=least, max=most, rich_help_panel=title
         )
@@ -218,10 +224,10 @@ def _options(kind: type[S], sections: Mapping[str, Mapping[str, _Help]]) -> Call
         parameters.append(
             Parameter(name, Parameter.KEYWORD_ONLY, default=default, annotation=annotation)
         )
-    vars(options)["__signature__"] = Signature(parameters)
-    return options
+    vars(collect_options)["__signature__"] = Signature(parameters)
+    return collect_options
 
 
-cluster_options = _options(UpOptions, _CLUSTER)
-up_options = _options(UpOptions, _LIFETIME | _CLUSTER)
-broker_options = _options(BrokerArguments, _BROKER)
+cluster_options = _make_options_function(UpOptions, _CLUSTER)
+up_options = _make_options_function(UpOptions, _LIFETIME | _CLUSTER)
+broker_options = _make_options_function(BrokerArguments, _BROKER)

@@ -15,9 +15,9 @@ from urllib.parse import quote
 from msgspec import Struct
 
 from minikafka.cli.api_client import ApiClient
-from minikafka.cli.failures import ClusterUnreachable, CommandFailed, failures_of
+from minikafka.cli.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.project_state import DetachedCluster, current_project, detached_clusters
-from minikafka.cli.running import polls
+from minikafka.cli.running import poll_until_timeout
 from minikafka.cli.up_options import (
     BROKERS_VARIABLE,
     CONFIG_VARIABLE,
@@ -58,7 +58,7 @@ def find_brokers(
         ValueError: the file or an address is invalid.
         CommandFailed: the cluster that a source names does not run.
     """
-    security = _security(command_config)
+    security = _load_client_security(command_config)
     settings = {} if security is None else security.settings
     if servers is None:
         servers = settings.get("bootstrap.servers")
@@ -69,20 +69,20 @@ def find_brokers(
             registry = None
         elif settings.get("bootstrap.servers") == servers:
             registry = registry or settings.get("schema.registry.url")
-        detached = _detached_with(servers)
+        detached = _find_detached_cluster(servers)
     elif url := os.environ.get(HTTP_VARIABLE):
         with closing(find_api(command, url, timeout_s)) as api:
             described = api.cluster()
         servers = str(described["bootstrap_servers"])
         registry = registry or described.get("schema_registry_url")
-        detached = _detached_with(servers)
+        detached = _find_detached_cluster(servers)
     else:
-        detached = _project_cluster(command, timeout_s)
+        detached = _wait_for_project_cluster(command, timeout_s)
     if detached is None:
         return ClusterAddresses(servers, security, registry)
     return ClusterAddresses(
         detached.bootstrap_servers,
-        security or _security(detached.command_config),
+        security or _load_client_security(detached.command_config),
         _registry_url(detached) or registry,
     )
 
@@ -101,16 +101,18 @@ def find_api(
     """
     if url is not None:
         return ApiClient(command, url, timeout_s)
-    with failures_of(command):
-        security = _security(os.environ.get(CONFIG_VARIABLE) or None)
+    with translate_errors(command):
+        security = _load_client_security(os.environ.get(CONFIG_VARIABLE) or None)
         settings = {} if security is None else security.settings
         servers = os.environ.get(BROKERS_VARIABLE) or settings.get("bootstrap.servers")
         if servers:
-            detached = _detached_with(servers)
+            detached = _find_detached_cluster(servers)
             if detached is None:
                 _check_default_api(command, ClusterAddresses(servers, security), timeout_s)
         else:
-            detached = _project_cluster(command, timeout_s if start_s is None else start_s)
+            detached = _wait_for_project_cluster(
+                command, timeout_s if start_s is None else start_s
+            )
     if detached is None:
         return ApiClient(command, DEFAULT_HTTP, timeout_s)
     if detached.http_url is None:
@@ -142,11 +144,11 @@ def _check_default_api(command: str, named: ClusterAddresses, timeout_s: float) 
     )
 
 
-def _project_cluster(command: str, timeout_s: float) -> DetachedCluster | None:
+def _wait_for_project_cluster(command: str, timeout_s: float) -> DetachedCluster | None:
     state = current_project()
     if state is None:
         return None
-    for _ in polls(timeout_s):
+    for _ in poll_until_timeout(timeout_s):
         if (cluster := state.ready_cluster()) is not None:
             return cluster
         if not state.is_active():
@@ -159,7 +161,7 @@ def _project_cluster(command: str, timeout_s: float) -> DetachedCluster | None:
     raise ClusterUnreachable(command, f"the cluster is still starting; see {state.log}")
 
 
-def _detached_with(servers: str) -> DetachedCluster | None:
+def _find_detached_cluster(servers: str) -> DetachedCluster | None:
     """Return the detached cluster, of any project, that has one of these brokers."""
     for cluster in detached_clusters():
         if _share_a_broker(servers, cluster.bootstrap_servers):
@@ -170,13 +172,13 @@ def _detached_with(servers: str) -> DetachedCluster | None:
 def _share_a_broker(first: str, second: str) -> bool:
     from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 
-    def addresses(text: str) -> set[tuple[str, int]]:
+    def normalize_addresses(text: str) -> set[tuple[str, int]]:
         return {
             ("localhost" if host in ("127.0.0.1", "::1") else host.lower(), port)
             for host, port in parse_bootstrap_servers(text)
         }
 
-    return not addresses(first).isdisjoint(addresses(second))
+    return not normalize_addresses(first).isdisjoint(normalize_addresses(second))
 
 
 def _registry_url(cluster: DetachedCluster) -> str | None:
@@ -187,7 +189,7 @@ def _registry_url(cluster: DetachedCluster) -> str | None:
     )
 
 
-def _security(path: str | None) -> ClientSecurity | None:
+def _load_client_security(path: str | None) -> ClientSecurity | None:
     if path is None:
         return None
     # These modules take longer to load than many commands take to run.

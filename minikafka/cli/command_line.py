@@ -31,8 +31,8 @@ from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
     check_click_version,
+    find_command_path,
     group_commands,
-    typed_command,
     with_options_of,
 )
 from minikafka.cli.up_options import BrokerArguments, UpOptions
@@ -170,7 +170,7 @@ COMMANDS_BY_JOB = {
 
 
 @functools.cache
-def _command() -> Any:
+def _build_click_command() -> Any:
     """Return `app` as a callable command. Building it takes longer than many commands run."""
     check_click_version()
     command = typer.main.get_command(app)
@@ -187,13 +187,15 @@ def run(arguments: list[str]) -> int:
         CommandFailed: the command failed.
     """
     try:
-        code = _command()(
+        code = _build_click_command()(
             args=arguments or ["--help"], prog_name="minikafka", standalone_mode=False
         )
     except _CommandLineError as error:
         context = getattr(error, "ctx", None)
         command = (
-            typed_command(_command(), arguments) if context is None else context.command_path
+            find_command_path(_build_click_command(), arguments)
+            if context is None
+            else context.command_path
         )
         problem = error.format_message().rstrip(".")
         end = " See" if problem.endswith("?") else "; see"
@@ -205,17 +207,19 @@ def run(arguments: list[str]) -> int:
     return code if isinstance(code, int) else 0
 
 
-def _version(value: bool) -> None:
+def _print_version(value: bool) -> None:
     if value:
         typer.echo(f"minikafka {__version__}")
         raise typer.Exit
 
 
 @app.callback()
-def _root(
+def _global_options(
     version: Annotated[
         bool,
-        typer.Option("--version", callback=_version, is_eager=True, help="Show the version."),
+        typer.Option(
+            "--version", callback=_print_version, is_eager=True, help="Show the version."
+        ),
     ] = False,
 ) -> None:
     """A replicated Kafka cluster in one Python process.
@@ -288,9 +292,9 @@ def _run(
     and --env can contain the placeholders {address}, {addresses}, {host}, {port},
     {registry}, {http}, {dir} and {free_port}.
     """
-    from minikafka.cli.run_command import run_beside
+    from minikafka.cli.run_command import run_with_cluster
 
-    return run_beside(options, env or (), command or ())
+    return run_with_cluster(options, env or (), command or ())
 
 
 @app.command(hidden=True)
@@ -300,7 +304,7 @@ def health(
     """Exit with 0 if the broker of this container accepts connections."""
     from minikafka.cli import container
 
-    return container.health(address)
+    return container.check_health(address)
 
 
 @app.command()
@@ -359,7 +363,7 @@ for _wait in WAIT_CALLS:
 
 
 @faults_app.callback()
-def _faults(context: typer.Context) -> int:
+def _list_faults_by_default(context: typer.Context) -> int:
     return run(["faults", "list"]) if context.invoked_subcommand is None else 0
 
 
@@ -368,7 +372,7 @@ def faults_list(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) ->
     """List the active request faults, and how many requests each has affected."""
     from minikafka.cli import running_cluster
 
-    return running_cluster.request_faults("list", http, timeout)
+    return running_cluster.run_faults_command("list", http, timeout)
 
 
 @faults_app.command("clear")
@@ -376,7 +380,7 @@ def faults_clear(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -
     """Remove all request faults."""
     from minikafka.cli import running_cluster
 
-    return running_cluster.request_faults("clear", http, timeout)
+    return running_cluster.run_faults_command("clear", http, timeout)
 
 
 @faults_app.command("add")
@@ -433,7 +437,7 @@ def faults_add(
         "broker": broker, "group": group, "client_id": client_id, "times": times,
         "chance_percent": chance,
     }  # fmt: skip
-    return running_cluster.request_faults("add", http, timeout, rule)
+    return running_cluster.run_faults_command("add", http, timeout, rule)
 
 
 # --- any Kafka cluster, over its protocol ---------------------------------------------------
@@ -505,7 +509,7 @@ def recover(
         bool, typer.Option("--list", help="List the files instead of their records.")
     ] = False,
 ) -> int:
-    """Print the records that a broker has set aside, as JSON.
+    """Print the records that a broker removed from a log but kept on disk, as JSON.
 
     To put them back, pipe the output to `minikafka produce TOPIC --format json`.
     """
@@ -648,7 +652,7 @@ def trials(
     if not colon or not first.isdecimal() or not end.isdecimal() or int(first) >= int(end):
         message = f"--seeds must look like FIRST:END, for example 0:100, not {seeds!r}"
         raise UsageFailed("minikafka trials", message)
-    from minikafka.cli.engines import scheduler_of
+    from minikafka.cli.engines import resolve_dask_scheduler
     from minikafka.cli.trial_commands import trials as run_many
 
     return run_many(
@@ -659,7 +663,7 @@ def trials(
         mutate=mutate,
         jobs=jobs,
         stop_at_first=stop_at_first,
-        scheduler=scheduler_of("minikafka trials", engine, scheduler),
+        scheduler=resolve_dask_scheduler("minikafka trials", engine, scheduler),
     )
 
 
@@ -684,7 +688,7 @@ def matrix(
         int,
         typer.Option(
             min=1,
-            help="Number of runs per cell. A cell gets up to 25 runs "
+            help="Number of runs for each combination of settings and fault. Up to 25 are made "
             "if an expected outcome has not appeared.",
         ),
     ] = 5,

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, cast
 
 import msgspec
 
-from minikafka.cli.failures import failures_of
+from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import on_terminal
-from minikafka.cli.parsing import one_of
+from minikafka.cli.parsing import parse_choice
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.client.consumer import RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
@@ -26,16 +26,18 @@ if TYPE_CHECKING:
     from minikafka.cli.record_codecs import DecodedPart
 
 
-def _text(data: bytes | None) -> bytes:
+def _bytes_or_null(data: bytes | None) -> bytes:
     return b"null" if data is None else data
 
 
-def _full(record: Record) -> bytes:
-    place = f"{record.partition}:{record.offset}\t{record.timestamp_ms}\t".encode()
-    return place + _text(record.key) + b"\t" + _text(record.value)
+def _format_full_record(record: Record) -> bytes:
+    prefix = f"{record.partition}:{record.offset}\t{record.timestamp_ms}\t".encode()
+    return prefix + _bytes_or_null(record.key) + b"\t" + _bytes_or_null(record.value)
 
 
-def _json(record: Record, decoded: Mapping[str, DecodedPart] | None = None) -> bytes:
+def _format_json_record(
+    record: Record, decoded: Mapping[str, DecodedPart] | None = None
+) -> bytes:
     shown = {
         "topic": record.topic,
         "partition": record.partition,
@@ -47,7 +49,7 @@ def _json(record: Record, decoded: Mapping[str, DecodedPart] | None = None) -> b
     }
     if not decoded:
         return json.dumps(shown, ensure_ascii=False, default=bytes_in_json).encode()
-    plain = json.loads(_json(record))
+    plain = json.loads(_format_json_record(record))
     for part, (schema, text) in decoded.items():
         # Raw keeps the digits of a decimal.
         plain |= {part: msgspec.Raw(text.encode()), f"{part}_schema": schema}
@@ -55,10 +57,10 @@ def _json(record: Record, decoded: Mapping[str, DecodedPart] | None = None) -> b
 
 
 FORMATS: Mapping[str, Callable[[Record], bytes]] = {
-    "value": lambda record: _text(record.value),
-    "key": lambda record: _text(record.key) + b"\t" + _text(record.value),
-    "full": _full,
-    "json": _json,
+    "value": lambda record: _bytes_or_null(record.value),
+    "key": lambda record: _bytes_or_null(record.key) + b"\t" + _bytes_or_null(record.value),
+    "full": _format_full_record,
+    "json": _format_json_record,
 }
 """Functions that turn a record into a line without its line end."""
 
@@ -81,39 +83,44 @@ def consume(
     Ends after `max_messages`, at the end of the topic with `exit_at_end`, or on a signal.
     """
     command = "minikafka consume"
-    with failures_of(command):
-        line_of = FORMATS[one_of("--format", form, tuple(FORMATS))]
-        level = cast("Isolation", one_of("--isolation", isolation, tuple(ISOLATION_LEVELS)))
+    with translate_errors(command):
+        line_of = FORMATS[parse_choice("--format", form, tuple(FORMATS))]
+        level = cast(
+            "Isolation", parse_choice("--isolation", isolation, tuple(ISOLATION_LEVELS))
+        )
 
-    async def work(clients: ClusterClients) -> None:
+    async def consume_topic(clients: ClusterClients) -> None:
         decoder = None
         if decode or registry is not None:
             from minikafka.cli.record_codecs import RemoteDecoder
 
             decoder = RemoteDecoder(clients.registry(registry))
 
-        async def lines_of(records: Sequence[Record]) -> list[bytes]:
+        async def format_records(records: Sequence[Record]) -> list[bytes]:
             if decoder is None:
-                return [line_of(each) for each in records]
+                return [line_of(record) for record in records]
             return [
-                _decoded_line(line_of, each, await decoder.decoded(each)) for each in records
+                _format_decoded_record(line_of, record, await decoder.decode(record))
+                for record in records
             ]
 
         consumer = RemoteConsumer(
             clients.cluster, topic, partitions=partitions, isolation=level
         )
         await clients.admin.retrying(partial(consumer.start, from_beginning=from_beginning))
-        await _print(consumer, lines_of, max_messages, exit_at_end=exit_at_end)
+        await _print_fetched_records(
+            consumer, format_records, max_messages, exit_at_end=exit_at_end
+        )
 
-    return target.run(command, work)
+    return target.run(command, consume_topic)
 
 
-def _decoded_line(
+def _format_decoded_record(
     line_of: Callable[[Record], bytes], record: Record, decoded: Mapping[str, DecodedPart]
 ) -> bytes:
-    if line_of is _json:
-        return _json(record, decoded)
-    texts = {part: each.json.encode() for part, each in decoded.items()}
+    if line_of is _format_json_record:
+        return _format_json_record(record, decoded)
+    texts = {part: decoded_part.json.encode() for part, decoded_part in decoded.items()}
     key = texts.get("key", record.key)
     value = texts.get("value", record.value)
     return line_of(replace(record, key=key, value=value))
@@ -127,9 +134,9 @@ def print_lines(lines: Iterable[bytes]) -> None:
     sys.stdout.buffer.flush()
 
 
-async def _print(
+async def _print_fetched_records(
     consumer: RemoteConsumer,
-    lines_of: Callable[[Sequence[Record]], Awaitable[list[bytes]]],
+    format_records: Callable[[Sequence[Record]], Awaitable[list[bytes]]],
     max_messages: int | None,
     *,
     exit_at_end: bool,
@@ -140,7 +147,7 @@ async def _print(
     async with aclosing(consumer.fetches()) as fetches:
         async for records in fetches:
             shown = records if left is None else records[:left]
-            print_lines(await lines_of(shown))
+            print_lines(await format_records(shown))
             if left is not None:
                 left -= len(shown)
             if left == 0 or (exit_at_end and consumer.at_end):

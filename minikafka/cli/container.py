@@ -9,7 +9,7 @@ from pathlib import Path
 
 from msgspec.structs import asdict, replace
 
-from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
+from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.image_variables import ImageSettings, image_settings
 from minikafka.cli.parsing import parse_address
 from minikafka.cli.up_options import BrokerArguments, UpOptions
@@ -25,7 +25,14 @@ DATA_DIRECTORIES = (
 )
 """The directories in which the images keep their logs."""
 
-_OF_BOTH = ("from_env", "config", "properties", "version", "advertised_host", "in_container")
+_SHARED_OPTIONS = (
+    "from_env",
+    "config",
+    "properties",
+    "version",
+    "advertised_host",
+    "in_container",
+)
 _HEALTH_S = 4.0
 
 
@@ -39,10 +46,12 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
         UsageFailed: a variable or an option is invalid.
         CommandFailed: as `minikafka up` and `minikafka broker`.
     """
-    with failures_of(COMMAND):
+    with translate_errors(COMMAND):
         image = image_settings(os.environ)
     options = replace(
-        options, from_env=True, config=(*_advertised(image.config), *options.config)
+        options,
+        from_env=True,
+        config=(*_advertised_listeners_override(image.config), *options.config),
     )
     listens = "listeners" in image.config
     data = options.data or _data_directory(image)
@@ -51,7 +60,9 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
     only_up = [
         name
         for name, value in given.items()
-        if value != defaults[name] and name not in _OF_BOTH and not name.startswith("http_")
+        if value != defaults[name]
+        and name not in _SHARED_OPTIONS
+        and not name.startswith("http_")
     ]
     if data is None or _is_whole_cluster(image, Path(data), is_needed=bool(only_up)):
         every = None if listens else "0.0.0.0"
@@ -65,11 +76,11 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
             "options of minikafka broker: use the command `broker --from-env`, or an empty volume",
         )
     listen = None if listens else "0.0.0.0:9092"
-    shared = {name: given[name] for name in _OF_BOTH if name != "in_container"}
+    shared = {name: given[name] for name in _SHARED_OPTIONS if name != "in_container"}
     return broker(BrokerArguments(listen=listen, data=data, **shared))
 
 
-def _advertised(config: Mapping[str, str]) -> list[str]:
+def _advertised_listeners_override(config: Mapping[str, str]) -> list[str]:
     """Return the config that gives clients the container's name if a listener has no host."""
     text = config.get("advertised.listeners") or config.get("listeners", "")
     if "://:" not in text:
@@ -82,10 +93,10 @@ def _data_directory(image: ImageSettings) -> str | None:
     config = image.config
     named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
     volume = next(filter(_is_on_volume, DATA_DIRECTORIES), None)
-    return named or volume or (None if _is_alone(image) else DATA_DIRECTORIES[0])
+    return named or volume or (None if _is_single_combined_node(image) else DATA_DIRECTORIES[0])
 
 
-def _is_alone(image: ImageSettings) -> bool:
+def _is_single_combined_node(image: ImageSettings) -> bool:
     has_one_role = image.config.get("process.roles") in ("broker", "controller")
     return len(image.voters) < 2 and not has_one_role
 
@@ -96,20 +107,22 @@ def _is_whole_cluster(image: ImageSettings, data: Path, *, is_needed: bool) -> b
     Args:
         is_needed: an option was given that `minikafka broker` lacks.
     """
-    if not _is_alone(image) or (data / "meta.properties").exists():
+    if not _is_single_combined_node(image) or (data / "meta.properties").exists():
         return False
-    is_closed = all("@localhost:" in each or "@127." in each for each in image.voters)
+    is_closed = all("@localhost:" in voter or "@127." in voter for voter in image.voters)
     return is_closed or is_needed or bool(image.topics) or (data / CLUSTER_FILE).exists()
 
 
 def _is_on_volume(directory: str) -> bool:
     path = Path(directory)
     return any(
-        os.path.ismount(each) for each in (path, *path.parents[:-1]) if each != Path("/tmp")
+        os.path.ismount(folder)
+        for folder in (path, *path.parents[:-1])
+        if folder != Path("/tmp")
     )
 
 
-def health(address: str) -> int:
+def check_health(address: str) -> int:
     """Return 0 if the first listener of this container accepts connections.
 
     A broker accepts them when it has joined its cluster. The check needs no user or certificate.
@@ -121,12 +134,16 @@ def health(address: str) -> int:
         CommandFailed: the listener accepts no connection.
     """
     command = "minikafka health"
-    with failures_of(command):
+    with translate_errors(command):
         config = image_settings(os.environ).config
         host, port = parse_address("the address", address)
         if "listeners" in config:
-            found = [(each.host, each.port) for each in client_listeners(config)]
-            host, port = found[0] if found else controller_listener(config) or (host, port)
+            addresses = [
+                (listener.host, listener.port) for listener in client_listeners(config)
+            ]
+            host, port = (
+                addresses[0] if addresses else controller_listener(config) or (host, port)
+            )
     host = reachable_host(host)
     try:
         socket.create_connection((host, port), _HEALTH_S).close()

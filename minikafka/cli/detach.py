@@ -16,8 +16,8 @@ from msgspec.structs import replace
 from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.project_state import DetachedCluster, ProjectState, current_project
-from minikafka.cli.running import interrupts, polls
-from minikafka.cli.up_options import UpOptions, spellings
+from minikafka.cli.running import interrupt_on_signals, poll_until_timeout
+from minikafka.cli.up_options import UpOptions, flags_for_field
 from minikafka.system import close_locked, how_it_ended, in_background, is_private, open_locked
 
 COMMAND = "minikafka up"
@@ -37,10 +37,12 @@ def up_detached(options: UpOptions) -> int:
     options = replace(options, http_port=options.http_port or "0")
     state = ProjectState.of(Path.cwd())
     _create_folder(state)
-    with interrupts() as signals:
+    with interrupt_on_signals() as signals:
         try:
-            with _locked(state.start_lock):
-                cluster = _running_cluster(state, options) or _start(state, options)
+            with _hold_lock(state.start_lock):
+                cluster = _find_running_cluster(state, options) or _start_detached_process(
+                    state, options
+                )
         except KeyboardInterrupt:
             return 128 + (signals[0] if signals else signal.SIGINT)
     if isinstance(cluster, int):
@@ -64,10 +66,10 @@ def _create_folder(state: ProjectState) -> None:
         raise CommandFailed(COMMAND, f"other users have access to {state.folder}; delete it")
 
 
-def acquire(lock: Path) -> int:
+def acquire_lock(lock: Path) -> int:
     """Wait for a lock, and return its descriptor."""
     lock.touch(0o600)
-    for _ in polls(_OTHER_COMMAND_S):
+    for _ in poll_until_timeout(_OTHER_COMMAND_S):
         if (descriptor := open_locked(lock)) is not None:
             return descriptor
     raise CommandFailed(
@@ -76,32 +78,32 @@ def acquire(lock: Path) -> int:
 
 
 @contextmanager
-def _locked(lock: Path) -> Iterator[None]:
-    descriptor = acquire(lock)
+def _hold_lock(lock: Path) -> Iterator[None]:
+    descriptor = acquire_lock(lock)
     try:
         yield
     finally:
         close_locked(descriptor)
 
 
-def _running_cluster(state: ProjectState, options: UpOptions) -> DetachedCluster | None:
+def _find_running_cluster(state: ProjectState, options: UpOptions) -> DetachedCluster | None:
     """Return the cluster that already runs, after waiting for one that starts or stops."""
-    for _ in polls(_OTHER_COMMAND_S):
+    for _ in poll_until_timeout(_OTHER_COMMAND_S):
         if not state.is_running():
             return None
         cluster = state.ready_cluster()
         if cluster is not None and not state.stop_request.exists():
             show_note(
-                f"{COMMAND}: the cluster is already running{_differences(cluster, options)}"
+                f"{COMMAND}: the cluster is already running{_describe_changed_options(cluster, options)}"
             )
             return cluster
     raise CommandFailed(COMMAND, f"the former cluster does not respond; see {state.log}")
 
 
-def _differences(cluster: DetachedCluster, options: UpOptions) -> str:
+def _describe_changed_options(cluster: DetachedCluster, options: UpOptions) -> str:
     wanted = msgspec.json.decode(msgspec.json.encode(options))
     changed = [
-        spellings(name)[0]
+        flags_for_field(name)[0]
         for name, value in wanted.items()
         if cluster.options.get(name, value) != value
     ]
@@ -112,7 +114,7 @@ def _differences(cluster: DetachedCluster, options: UpOptions) -> str:
     )
 
 
-def _start(state: ProjectState, options: UpOptions) -> DetachedCluster | int:
+def _start_detached_process(state: ProjectState, options: UpOptions) -> DetachedCluster | int:
     """Start the cluster's process; return the ready cluster, or the exit code of a failure."""
     state.record.unlink(missing_ok=True)
     state.stop_request.unlink(missing_ok=True)
@@ -130,7 +132,7 @@ def _start(state: ProjectState, options: UpOptions) -> DetachedCluster | int:
         assert process.stdin is not None
         with process.stdin:  # other users could see passwords in arguments
             process.stdin.write(msgspec.json.encode(options))
-        for _ in polls(inf):  # loading a large input has no time limit
+        for _ in poll_until_timeout(inf):  # loading a large input has no time limit
             cluster = state.ready_cluster()
             if cluster is not None or process.poll() is not None:
                 break
@@ -153,7 +155,7 @@ def down(timeout_s: float) -> int:
         show_note(f"{command}: no detached cluster is running for this directory")
         return 0
     was_running = state.is_running()
-    for _ in polls(timeout_s):
+    for _ in poll_until_timeout(timeout_s):
         if not state.is_active():
             break
         state.stop_request.touch(0o600)

@@ -9,12 +9,17 @@ from pathlib import Path
 
 import msgspec
 
-from minikafka.cli.detach import acquire
+from minikafka.cli.detach import acquire_lock
 from minikafka.cli.failures import report_failures
 from minikafka.cli.project_state import DetachedCluster, ProjectState
 from minikafka.cli.run_command import client_properties, local_listener
 from minikafka.cli.running import run_until_signal, run_while
-from minikafka.cli.up import StartedCluster, address_lines, serving, until_data_is_deleted
+from minikafka.cli.up import (
+    StartedCluster,
+    address_lines,
+    serve_cluster,
+    wait_until_data_is_deleted,
+)
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 
 
@@ -26,22 +31,27 @@ def main() -> int:
 def _run() -> int:
     project = Path.cwd()
     state = ProjectState.of(project)
-    acquire(state.run_lock)  # the system releases it when this process has exited
+    acquire_lock(state.run_lock)  # the system releases it when this process has exited
     options = msgspec.json.decode(sys.stdin.buffer.read(), type=UpOptions)
 
-    def is_wanted() -> bool:
+    def should_keep_running() -> bool:
         # Without its directory or its state, no command could stop the cluster.
         return project.exists() and state.run_lock.exists() and not state.stop_request.exists()
 
     code = run_until_signal(
-        run_while(is_wanted, serving(options, partial(_record, state, options)))
+        run_while(
+            should_keep_running,
+            serve_cluster(options, partial(_write_state_and_wait, state, options)),
+        )
     )
     state.record.unlink(missing_ok=True)
     state.client_settings.unlink(missing_ok=True)
     return code
 
 
-async def _record(state: ProjectState, options: UpOptions, started: StartedCluster) -> None:
+async def _write_state_and_wait(
+    state: ProjectState, options: UpOptions, started: StartedCluster
+) -> None:
     listener = local_listener(started.cluster, options.command)
     settings = client_properties(started.cluster, listener, options.command)
     if settings:
@@ -57,4 +67,4 @@ async def _record(state: ProjectState, options: UpOptions, started: StartedClust
         command_config=str(state.client_settings) if settings else None,
     )
     state.write(state.record, msgspec.json.encode(cluster))
-    await until_data_is_deleted(started.cluster)
+    await wait_until_data_is_deleted(started.cluster)

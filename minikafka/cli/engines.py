@@ -11,7 +11,9 @@ from minikafka.sim.runner.seed_runner import run_seeds
 ENGINES = ("local", "dask")
 
 
-def scheduler_of(command: str, engine: str | None, scheduler: str | None) -> str | None:
+def resolve_dask_scheduler(
+    command: str, engine: str | None, scheduler: str | None
+) -> str | None:
     """Return the address of the Dask scheduler that the options name; None for this machine."""
     if engine is not None and engine.lower() not in ENGINES:
         raise UsageFailed(command, f"--engine must be local or dask, not {engine!r}")
@@ -25,7 +27,7 @@ def scheduler_of(command: str, engine: str | None, scheduler: str | None) -> str
     return scheduler
 
 
-def run_on(
+def run_seeds_on_engine(
     scheduler: str | None, job: Job, seeds: Sequence[int], *, jobs: int | None = None
 ) -> Generator[Report]:
     """Run seeds on the Dask cluster of a scheduler, or here, and yield their reports.

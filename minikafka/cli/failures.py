@@ -36,7 +36,7 @@ class ClusterUnreachable(CommandFailed):
 
 
 @contextmanager
-def failures_of(command: str) -> Iterator[None]:
+def translate_errors(command: str) -> Iterator[None]:
     """Turn Kafka and socket errors into `CommandFailed`, `ValueError` into `UsageFailed`."""
     from minikafka.core.base.errors import KafkaError
 

@@ -1,4 +1,4 @@
-"""A command for each fault of `minikafka.faults` that a cluster on sockets has, and for each wait.
+"""The commands for waits, and for the faults that a cluster on real sockets supports.
 
 The required fields of a fault are arguments, and the others are options.
 """
@@ -38,7 +38,7 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
     is_wait = issubclass(kind, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
-    def command(*, http: str | None, power: bool = False, **given: Any) -> int:
+    def run_fault_command(*, http: str | None, power: bool = False, **given: Any) -> int:
         from minikafka.cli.running_cluster import cause_fault, wait_for_start
 
         timeout = given["timeout"]
@@ -49,7 +49,7 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
                 given["timeout"] = round(timeout - waited_s, 3)
             timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
         try:
-            values = _values(kind, {**given, "mode": "power"} if power else given)
+            values = _parse_fault_fields(kind, {**given, "mode": "power"} if power else given)
         except ValueError as error:
             raise UsageFailed(f"minikafka {words}", str(error)) from error
         if not issubclass(kind, BrokerFault):
@@ -58,16 +58,18 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
         path = f"{kind.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
         return cause_fault(verb, http, timeout, path, None)
 
-    own = [_parameter(kind, field, text) for field, text in kind.arguments()]
+    own = [_parameter_for_field(kind, field, text) for field, text in kind.arguments()]
     if kind is Crash:
         own.append(Parameter("power", Parameter.KEYWORD_ONLY, default=False, annotation=_Power))
-    command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
-    command.__annotations__ = {each.name: each.annotation for each in (*own, *common)}
-    command.__doc__ = kind.summary()
-    return command
+    run_fault_command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
+    run_fault_command.__annotations__ = {
+        parameter.name: parameter.annotation for parameter in (*own, *common)
+    }
+    run_fault_command.__doc__ = kind.summary()
+    return run_fault_command
 
 
-def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
+def _parameter_for_field(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
     """Return the argument or option for a field. The HTTP API checks the values."""
     if field.type == tuple[Endpoint, ...]:
         text = f"{text} Separate them with commas."
@@ -87,7 +89,8 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
         metavar = "KEY=VALUE"
         text = f"{text} Can be repeated."
     elif get_origin(shown) is Literal:
-        shown, metavar = str, "|".join(get_args(shown))
+        metavar = "|".join(get_args(shown))
+        shown = str
     elif field.default is None:
         shown = get_args(shown)[0] | None
     flag = field.name.replace("_", "-")
@@ -99,7 +102,7 @@ def _parameter(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
     )
 
 
-def _values(kind: type[Fault], given: Mapping[str, Any]) -> dict[str, Any]:
+def _parse_fault_fields(kind: type[Fault], given: Mapping[str, Any]) -> dict[str, Any]:
     """Return the fields that differ from their defaults, with lists for `1,2,shop`."""
     values = {}
     for field, _ in kind.arguments():

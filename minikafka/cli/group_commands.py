@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any, TypeVar
 
-from minikafka.cli.failures import failures_of
+from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import on_terminal, show_columns, show_lines, show_note
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
@@ -37,32 +37,32 @@ class _GroupSource:
         """Return the result of a function that reads from this source."""
         return await self._loop.run_in_executor(None, function, self)
 
-    def _run(self, request: Coroutine[Any, Any, T]) -> T:
+    def _run_in_loop(self, request: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(request, self._loop).result()
 
     def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
         """Return a broker's response."""
-        return self._run(self._cluster.send(broker_id, key, shape, highest))
+        return self._run_in_loop(self._cluster.send(broker_id, key, shape, highest))
 
     def group_coordinator(self, group_id: str) -> int:
         """Return the broker that coordinates a group."""
-        return self._run(self._admin.coordinator(group_id))
+        return self._run_in_loop(self._admin.coordinator(group_id))
 
     def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         try:
-            leaders = self._run(self._admin.leaders(topic))
+            leaders = self._run_in_loop(self._admin.leaders(topic))
         except KafkaError as error:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 return ()
             raise
         led = {number for number, leader in leaders.items() if leader >= 0}
-        starts = self._run(self._admin.list_offsets(topic, led, EARLIEST))
-        ends = self._run(self._admin.list_offsets(topic, led, LATEST))
+        starts = self._run_in_loop(self._admin.list_offsets(topic, led, EARLIEST))
+        ends = self._run_in_loop(self._admin.list_offsets(topic, led, LATEST))
         return [(starts[number], ends[number]) if number in led else None for number in leaders]
 
 
-async def _group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
+async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
     source = _GroupSource(clients)
     group = await clients.admin.retrying(lambda: source.read(partial(read_group, name=name)))
     if must_exist and group.state == "Dead":
@@ -83,7 +83,7 @@ def list_groups(target: Target) -> int:
                     group for broker in brokers for group in groups_at(source, broker)
                 ]
             )
-            show_columns(_SUMMARY, sorted(map(_summary, groups)))
+            show_columns(_SUMMARY, sorted(map(_summary_row, groups)))
         else:
             show_lines(
                 sorted(
@@ -102,13 +102,19 @@ def list_groups(target: Target) -> int:
     )
 
 
-def _summary(group: Group) -> tuple[str, ...]:
+def _summary_row(group: Group) -> tuple[str, ...]:
     lags = [offset.lag for offset in group.offsets.values() if offset.committed is not None]
     total = None if not lags or None in lags else sum(filter(None, lags))
-    return group.name, group.kind, group.state or "-", str(len(group.members)), _number(total)
+    return (
+        group.name,
+        group.kind,
+        group.state or "-",
+        str(len(group.members)),
+        _number_or_dash(total),
+    )
 
 
-def _number(value: int | None) -> str:
+def _number_or_dash(value: int | None) -> str:
     return "-" if value is None else str(value)
 
 
@@ -116,9 +122,9 @@ def describe_group(target: Target, name: str) -> int:
     """Show the state of a group, its offsets and lag, and its members."""
     command = "minikafka groups describe"
 
-    async def work(clients: ClusterClients) -> None:
-        group = await _group(clients, name, must_exist=True)
-        show_columns(_SUMMARY, [_summary(group)])
+    async def fetch_and_print(clients: ClusterClients) -> None:
+        group = await _fetch_group(clients, name, must_exist=True)
+        show_columns(_SUMMARY, [_summary_row(group)])
         readers = {
             partition: member.member_id
             for member in group.members
@@ -128,9 +134,9 @@ def describe_group(target: Target, name: str) -> int:
             (
                 partition.topic,
                 str(partition.partition),
-                _number(offset.committed),
-                _number(offset.high_watermark),
-                _number(None if offset.committed is None else offset.lag),
+                _number_or_dash(offset.committed),
+                _number_or_dash(offset.high_watermark),
+                _number_or_dash(None if offset.committed is None else offset.lag),
                 readers.get(partition, "-"),
             )
             for partition, offset in group.offsets.items()
@@ -153,7 +159,7 @@ def describe_group(target: Target, name: str) -> int:
         if group.kind == "share":
             show_note(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
 
-    return target.run(command, work)
+    return target.run(command, fetch_and_print)
 
 
 def delete_group(target: Target, name: str) -> int:
@@ -168,11 +174,11 @@ def reset_group(
 ) -> int:
     """Commit new offsets for a group without members, and show them beside the previous ones."""
     command = "minikafka groups reset"
-    with failures_of(command):
+    with translate_errors(command):
         position = parse_reset_target(to)
 
-    async def work(clients: ClusterClients) -> None:
-        group = await _group(clients, name, must_exist=not topics)
+    async def reset_offsets(clients: ClusterClients) -> None:
+        group = await _fetch_group(clients, name, must_exist=not topics)
         partitions = {topic: list(await clients.admin.leaders(topic)) for topic in topics}
         for topic, number in () if topics else group.offsets:
             partitions.setdefault(topic, []).append(number)
@@ -187,12 +193,12 @@ def reset_group(
                 show_note(f"{command}: the group {name!a} did not exist, and has been created")
         previous = group.committed
         rows = [
-            (topic, str(number), _number(previous.get((topic, number))), str(offset))
+            (topic, str(number), _number_or_dash(previous.get((topic, number))), str(offset))
             for (topic, number), offset in offsets.items()
         ]
         show_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows)
 
-    return target.run(command, work)
+    return target.run(command, reset_offsets)
 
 
 def parse_reset_target(text: str) -> ResetTarget:

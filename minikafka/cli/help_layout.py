@@ -40,26 +40,28 @@ def _format_help(command: Any, context: Any, formatter: Any) -> None:
     sections: dict[str, list[tuple[str, str]]] = {}
     for name, subcommand in subcommands.items():
         if not subcommand.hidden:
-            summary = _paragraphs(subcommand)[0]
-            sections.setdefault(_title(subcommand, "Commands"), []).append((name, summary))
+            summary = _help_paragraphs(subcommand)[0]
+            sections.setdefault(_panel_title(subcommand, "Commands"), []).append(
+                (name, summary)
+            )
     for parameter in parameters:
         if parameter.param_type_name == "argument":
             title = "Arguments"
             name = parameter.metavar or parameter.name.upper()
             usage.append(name if parameter.required or name.startswith("[") else f"[{name}]")
         else:
-            title = _title(parameter, "Options")
+            title = _panel_title(parameter, "Options")
             name = _option_name(parameter)
-        sections.setdefault(title, []).append((name, _description(parameter)))
+        sections.setdefault(title, []).append((name, _describe_parameter(parameter)))
     blocks = [" ".join(usage)]
-    for paragraph in _paragraphs(command):
+    for paragraph in _help_paragraphs(command):
         is_example = paragraph.startswith(" ")
         blocks.append(paragraph if is_example else "\n".join(_wrap(paragraph, width)))
-    blocks.append(_panels(sections, width))
+    blocks.append(_render_panels(sections, width))
     formatter.write("\n\n".join(blocks))
 
 
-def _panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:
+def _render_panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:
     """Return the sections in typer's frames, which scripts that read the help rely on."""
     from rich.console import Console
     from rich.panel import Panel
@@ -67,16 +69,16 @@ def _panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> st
     console = Console(width=width, color_system=None, markup=False, emoji=False)
     with console.capture() as capture:
         for title, rows in sections.items():
-            text = "\n".join(_rows(rows, width - _FRAME_WIDTH))
+            text = "\n".join(_format_rows(rows, width - _FRAME_WIDTH))
             console.print(Panel(text, title=title, title_align="left"))
     return capture.get()
 
 
-def _paragraphs(command: Any) -> list[str]:
+def _help_paragraphs(command: Any) -> list[str]:
     return inspect.cleandoc(command.help or "").split("\n\n")
 
 
-def _title(entry: Any, default: str) -> str:
+def _panel_title(entry: Any, default: str) -> str:
     title = getattr(entry, "rich_help_panel", None)
     return title if isinstance(title, str) else default
 
@@ -90,7 +92,7 @@ def _option_name(option: Any) -> str:
     return f"{', '.join(spellings)} {option.metavar or option.name.upper()}"
 
 
-def _description(parameter: Any) -> str:
+def _describe_parameter(parameter: Any) -> str:
     sentences = [parameter.help or ""]
     default = parameter.default
     if parameter.required and parameter.param_type_name == "option":
@@ -104,7 +106,7 @@ def _description(parameter: Any) -> str:
     return " ".join(sentences)
 
 
-def _rows(rows: Sequence[tuple[str, str]], width: int) -> Iterator[str]:
+def _format_rows(rows: Sequence[tuple[str, str]], width: int) -> Iterator[str]:
     name_width = min(max(len(name) for name, _ in rows), _NAME_WIDTH_MAX)
     for name, text in rows:
         if len(name) > name_width:

@@ -62,7 +62,7 @@ class ImageSettings(Struct, frozen=True):
         config: broker configs by Kafka's names.
         users: passwords by name, for SCRAM.
         topics: those of `KAFKA_CREATE_TOPICS`, in the form of `--topic`.
-        without_effect: variables that are no broker configs.
+        without_effect: variables that are not broker configs.
     """
 
     config: dict[str, str] = {}
@@ -77,7 +77,7 @@ class ImageSettings(Struct, frozen=True):
         text = self.config.get("controller.quorum.voters") or self.config.get(
             "controller.quorum.bootstrap.servers", ""
         )
-        return [each.strip() for each in text.split(",") if each.strip()]
+        return [voter.strip() for voter in text.split(",") if voter.strip()]
 
 
 def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> ImageSettings:
@@ -109,13 +109,15 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
     # NAME:PARTITIONS:REPLICAS[:POLICY], as in the image wurstmeister/kafka.
     separator = variables.take("KAFKA_CREATE_TOPICS_SEPARATOR", ",").replace("$'\\n'", "\n")
     topics = tuple(
-        re.sub(r":(?=compact|delete)", ":cleanup.policy=", each.strip(" \n\"'"))
-        for each in variables.take("KAFKA_CREATE_TOPICS").split(separator)
-        if each.strip()
+        re.sub(r":(?=compact|delete)", ":cleanup.policy=", topic.strip(" \n\"'"))
+        for topic in variables.take("KAFKA_CREATE_TOPICS").split(separator)
+        if topic.strip()
     )
     if bitnami is None:
         _derive_listeners(variables)
-        config = _mounted(root / _MOUNTED) | _secrets(variables, root / _SECRETS)
+        config = _read_mounted_properties(root / _MOUNTED) | _ssl_configs_from_secrets(
+            variables, root / _SECRETS
+        )
         config = config | variables.configs()
     else:
         config = bitnami.config()
@@ -151,12 +153,12 @@ class _Variables:
         """Remove a variable and return its text, or the text of the file in `NAME_FILE`."""
         text = self.values.pop(name, "")
         file = self.values.pop(f"{name}_FILE", "")
-        return (_read(Path(file), f"{name}_FILE") if file else text) or default
+        return (_read_text_file(Path(file), f"{name}_FILE") if file else text) or default
 
     def configs(self) -> dict[str, str]:
         """Return the remaining variables as configs. `KAFKA_X` replaces `KAFKA_CFG_X`."""
-        found = {}
-        for name in sorted(self.values, key=lambda each: not each.startswith("KAFKA_CFG_")):
+        configs = {}
+        for name in sorted(self.values, key=lambda name: not name.startswith("KAFKA_CFG_")):
             if _NO_CONFIG.fullmatch(name):
                 self.without_effect[name] = None
                 continue
@@ -170,8 +172,8 @@ class _Variables:
                 self.without_effect[f"the lines of {name} after one that lacks a final \\"] = (
                     None
                 )
-            found[_config_name(name)] = lines["value"]
-        return found
+            configs[_config_name(name)] = lines["value"]
+        return configs
 
 
 def _config_name(variable: str) -> str:
@@ -186,7 +188,7 @@ def _config_name(variable: str) -> str:
     return name.replace("...", "-").replace("..", "_")
 
 
-def _read(path: Path, source: str) -> str:
+def _read_text_file(path: Path, source: str) -> str:
     """Return the text of a file without the line ends at its end, as a shell reads it."""
     try:
         return decoded_text(path.read_bytes()).rstrip("\r\n")
@@ -195,8 +197,10 @@ def _read(path: Path, source: str) -> str:
         raise ValueError(f"cannot read {path} for {source}: {reason}") from error
 
 
-def _mounted(path: Path) -> dict[str, str]:
-    return parse_properties(_read(path, "--from-env").encode()) if path.exists() else {}
+def _read_mounted_properties(path: Path) -> dict[str, str]:
+    return (
+        parse_properties(_read_text_file(path, "--from-env").encode()) if path.exists() else {}
+    )
 
 
 def _derive_listeners(variables: _Variables) -> None:
@@ -207,22 +211,22 @@ def _derive_listeners(variables: _Variables) -> None:
         variables.values.setdefault("KAFKA_LISTENERS", derived)
 
 
-def _secrets(variables: _Variables, folder: Path) -> dict[str, str]:
+def _ssl_configs_from_secrets(variables: _Variables, folder: Path) -> dict[str, str]:
     """Return the keystore and the truststore that Apache and Confluent name by their files."""
     if "SSL://" not in variables.values.get("KAFKA_ADVERTISED_LISTENERS", ""):
         return {}
     parts = ["KEYSTORE", "KEY"]
     if re.search("required|requested", variables.values.get("KAFKA_SSL_CLIENT_AUTH", "")):
         parts.append("TRUSTSTORE")
-    found = {}
+    configs = {}
     for part in parts:
         if file := variables.take(f"KAFKA_SSL_{part}_FILENAME"):
             variables.take(f"KAFKA_SSL_{part}_LOCATION")
-            found[f"ssl.{part.lower()}.location"] = str(folder / file)
+            configs[f"ssl.{part.lower()}.location"] = str(folder / file)
         if file := variables.take(name := f"KAFKA_SSL_{part}_CREDENTIALS"):
             variables.take(f"KAFKA_SSL_{part}_PASSWORD")
-            found[f"ssl.{part.lower()}.password"] = _read(folder / file, name)
-    return found
+            configs[f"ssl.{part.lower()}.password"] = _read_text_file(folder / file, name)
+    return configs
 
 
 class _Bitnami:
@@ -234,63 +238,74 @@ class _Bitnami:
 
     def __init__(self, variables: _Variables, root: Path) -> None:
         self._variables = variables
-        self._folders = [root / each for each in _BITNAMI_FOLDERS]
+        self._folders = [root / folder for folder in _BITNAMI_FOLDERS]
         self.scram_users: dict[str, str] = {}
 
     def config(self) -> dict[str, str]:
         """Return all configs of the broker."""
-        mounted = _mounted(self._folders[0] / "server.properties")
+        mounted = _read_mounted_properties(self._folders[0] / "server.properties")
         if mounted:
             self._variables.without_effect |= dict.fromkeys(self._variables.values)
             return mounted
-        # The variables that TLS and SASL take are no configs, so the configs are read twice.
+        # The variables that TLS and SASL take are not configs, so the configs are read twice.
         given = _BITNAMI_CONFIG | _Variables(self._variables.values).configs()
         protocols = listener_protocols(given)
-        added = self._tls([name for name, each in protocols.items() if each.endswith("SSL")])
-        added |= self._sasl([name for name, each in protocols.items() if "SASL" in each], given)
+        added = self._tls_configs(
+            [name for name, protocol in protocols.items() if protocol.endswith("SSL")]
+        )
+        added |= self._sasl_configs(
+            [name for name, protocol in protocols.items() if "SASL" in protocol], given
+        )
         return _BITNAMI_CONFIG | added | self._variables.configs()
 
-    def _file(self, name: str) -> Path:
+    def _find_config_file(self, name: str) -> Path:
         paths = [folder / name for folder in self._folders]
-        return next((each for each in paths if each.exists()), paths[0])
+        return next((path for path in paths if path.exists()), paths[0])
 
-    def _tls(self, listeners: list[str]) -> dict[str, str]:
+    def _tls_configs(self, listeners: list[str]) -> dict[str, str]:
         if not listeners:
             return {}
         take = self._variables.take
         kind = take("KAFKA_TLS_TYPE", "JKS").upper()
-        trusted = self._file(f"certs/kafka.truststore.{kind.lower()}")
+        trusted = self._find_config_file(f"certs/kafka.truststore.{kind.lower()}")
         trusted = Path(take("KAFKA_TLS_TRUSTSTORE_FILE", str(trusted)))
-        found = {"ssl.keystore.type": kind, "ssl.truststore.type": kind}
-        found["ssl.client.auth"] = take("KAFKA_TLS_CLIENT_AUTH", "required")
+        configs = {"ssl.keystore.type": kind, "ssl.truststore.type": kind}
+        configs["ssl.client.auth"] = take("KAFKA_TLS_CLIENT_AUTH", "required")
         for listener in listeners:
             if own := take(f"KAFKA_TLS_{listener}_CLIENT_AUTH"):
-                found[f"listener.name.{listener.lower()}.ssl.client.auth"] = own
+                configs[f"listener.name.{listener.lower()}.ssl.client.auth"] = own
         if kind == "PEM":
             files = {
-                "ssl.keystore.key": self._file("certs/kafka.keystore.key"),
-                "ssl.keystore.certificate.chain": self._file("certs/kafka.keystore.pem"),
+                "ssl.keystore.key": self._find_config_file("certs/kafka.keystore.key"),
+                "ssl.keystore.certificate.chain": self._find_config_file(
+                    "certs/kafka.keystore.pem"
+                ),
                 "ssl.truststore.certificates": trusted,
             }
-            found |= {name: _read(path, "KAFKA_TLS_TYPE=PEM") for name, path in files.items()}
+            configs |= {
+                name: _read_text_file(path, "KAFKA_TLS_TYPE=PEM")
+                for name, path in files.items()
+            }
         else:
-            found["ssl.keystore.location"] = str(self._file("certs/kafka.keystore.jks"))
-            found["ssl.truststore.location"] = str(trusted)
+            configs["ssl.keystore.location"] = str(
+                self._find_config_file("certs/kafka.keystore.jks")
+            )
+            configs["ssl.truststore.location"] = str(trusted)
         if password := take("KAFKA_CERTIFICATE_PASSWORD"):
             parts = ["key"] if kind == "PEM" else ["key", "keystore", "truststore"]
-            found |= {f"ssl.{part}.password": password for part in parts}
-        return found
+            configs |= {f"ssl.{part}.password": password for part in parts}
+        return configs
 
-    def _sasl(self, listeners: list[str], given: Mapping[str, str]) -> dict[str, str]:
+    def _sasl_configs(self, listeners: list[str], given: Mapping[str, str]) -> dict[str, str]:
         if not listeners:
             return {}
         enabled = given.get("sasl.enabled.mechanisms") or "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"
-        found = {"sasl.enabled.mechanisms": enabled}
+        configs = {"sasl.enabled.mechanisms": enabled}
         is_named = any(name.startswith("KAFKA_CLIENT_USERS") for name in self._variables.values)
         users = self._client_users()
-        jaas_file = self._file("kafka_jaas.conf")
+        jaas_file = self._find_config_file("kafka_jaas.conf")
         has_own = jaas_file.exists() or self._variables.names_jaas_file
-        has_own = has_own or any(each.endswith(".jaas.config") for each in given)
+        has_own = has_own or any(name.endswith(".jaas.config") for name in given)
         if "SCRAM" in enabled and (is_named or not has_own):
             self.scram_users = users
         # The image leaves the listeners to a JAAS file if no config maps them to their protocols.
@@ -300,18 +315,20 @@ class _Bitnami:
             login = None
             known = users
             if listener == given.get("inter.broker.listener.name", "INTERNAL").upper():
-                login = self._login("INTER_BROKER", "user")
+                login = self._credentials_for_role("INTER_BROKER", "user")
             elif listener in given.get("controller.listener.names", "CONTROLLER").split(","):
-                login = self._login("CONTROLLER", "controller_user")
+                login = self._credentials_for_role("CONTROLLER", "controller_user")
                 known = {}
                 mechanisms = given.get("sasl.mechanism.controller.protocol", "PLAIN")
-                found[f"{prefix}.sasl.enabled.mechanisms"] = mechanisms
-            for each in re.findall(r"PLAIN|SCRAM-SHA-\d+", mechanisms):
-                found[f"{prefix}.{each.lower()}.sasl.jaas.config"] = _jaas(each, login, known)
+                configs[f"{prefix}.sasl.enabled.mechanisms"] = mechanisms
+            for mechanism in re.findall(r"PLAIN|SCRAM-SHA-\d+", mechanisms):
+                configs[f"{prefix}.{mechanism.lower()}.sasl.jaas.config"] = _build_jaas_config(
+                    mechanism, login, known
+                )
         if jaas_file.exists():
-            found = {name: text for name, text in found.items() if ".jaas." not in name}
-            found[JAAS_FILE] = str(jaas_file)
-        return found
+            configs = {name: text for name, text in configs.items() if ".jaas." not in name}
+            configs[JAAS_FILE] = str(jaas_file)
+        return configs
 
     def _client_users(self) -> dict[str, str]:
         names, passwords = (
@@ -325,12 +342,14 @@ class _Bitnami:
             )
         return dict(zip(names, passwords, strict=True))
 
-    def _login(self, role: str, name: str) -> tuple[str, str]:
+    def _credentials_for_role(self, role: str, name: str) -> tuple[str, str]:
         take = self._variables.take
         return take(f"KAFKA_{role}_USER", name), take(f"KAFKA_{role}_PASSWORD", "bitnami")
 
 
-def _jaas(mechanism: str, login: tuple[str, str] | None, users: Mapping[str, str]) -> str:
+def _build_jaas_config(
+    mechanism: str, login: tuple[str, str] | None, users: Mapping[str, str]
+) -> str:
     """Return the JAAS config of a listener at which brokers log in with `login`."""
     options = {} if login is None else {"username": login[0], "password": login[1]}
     if mechanism != "PLAIN":

@@ -8,18 +8,18 @@ from contextlib import closing
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
+from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.output import (
-    interruptible,
     on_terminal,
     show_lines,
     show_note,
     show_table,
     show_text,
+    suppress_interrupt,
     with_progress,
 )
-from minikafka.cli.parsing import check_target
-from minikafka.cli.trial_commands import CLIENTS, failures_of_runs
+from minikafka.cli.parsing import check_output_path
+from minikafka.cli.trial_commands import CLIENTS, translate_simulation_errors
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 
@@ -32,7 +32,7 @@ SEEDS_MAX = 25
 """The limit of runs for an expected outcome. Each appears in at least 30 % of the runs."""
 
 
-@failures_of_runs(COMMAND)
+@translate_simulation_errors(COMMAND)
 def matrix(
     rows: Sequence[str],
     faults: Sequence[str],
@@ -45,9 +45,9 @@ def matrix(
     write: str | None,
 ) -> int:
     """Run the chosen cells and show them; return 1 if one contradicts Kafka's rules."""
-    with failures_of(COMMAND):
-        check_target("--write", write)
-    cells = _cells(rows, faults, everything=everything or write is not None)
+    with translate_errors(COMMAND):
+        check_output_path("--write", write)
+    cells = _select_cells(rows, faults, everything=everything or write is not None)
     if seed is not None:
         if not (rows and faults):
             raise UsageFailed(COMMAND, "--seed shows one run: add --row and --fault")
@@ -56,9 +56,9 @@ def matrix(
         raise UsageFailed(
             COMMAND, "--write needs all rows and faults: leave out --row and --fault"
         )
-    results = _run(cells, seeds)
+    results = _run_cells(cells, seeds)
     if write is not None and len(results) == len(cells):
-        _write(Path(write), results)
+        _write_matrix_page(Path(write), results)
     elif as_json:
         show_text(json.dumps({"cells": [result.as_dict() for result in results]}))
     elif explain or not on_terminal():
@@ -73,17 +73,19 @@ def matrix(
     return 1 if problems else 0
 
 
-def _cells(rows: Sequence[str], faults: Sequence[str], *, everything: bool) -> list[Cell]:
+def _select_cells(
+    rows: Sequence[str], faults: Sequence[str], *, everything: bool
+) -> list[Cell]:
     from minikafka.bench.matrix.all_tables import chosen_cells
 
-    with failures_of(COMMAND):
+    with translate_errors(COMMAND):
         cells = chosen_cells(rows, [name.strip().lower() for name in faults])
     if everything or rows or faults:
         return cells
     return [cell for cell in cells if cell.main]
 
 
-def _run(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
+def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
     """Run each cell with `seeds` seeds, and with more if an outcome has not appeared yet.
 
     Ctrl-C ends the runs early. Returns the cells that have run.
@@ -91,7 +93,7 @@ def _run(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
     from minikafka.bench.matrix.results import CellResult
 
     results = [CellResult(cell) for cell in cells]
-    with interruptible():
+    with suppress_interrupt():
         _add_runs(results, range(seeds))
         if seeds > 1:
             late = [result for result in results if result.missing]
@@ -101,11 +103,11 @@ def _run(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
 
 def _add_runs(results: Sequence[CellResult], seeds: range) -> None:
     """Run these seeds of the cells: first all cells with the first seed, then with the next."""
-    for index, seed, report in _reports([result.cell for result in results], seeds):
+    for index, seed, report in _run_cell_seeds([result.cell for result in results], seeds):
         results[index].add(seed, report)
 
 
-def _reports(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Report]]:
+def _run_cell_seeds(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Report]]:
     """Yield the index of each cell with the seed and the report of a run."""
     if not cells or not seeds:
         return
@@ -120,7 +122,7 @@ def _reports(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Re
 
 def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
     """Run one cell with one seed, and show what happened."""
-    [(_, _, report)] = _reports([cell], range(seed, seed + 1))
+    [(_, _, report)] = _run_cell_seeds([cell], range(seed, seed + 1))
     if not report.ok:
         raise CommandFailed(COMMAND, f"the run failed:\n{report.text}")
     if as_json:
@@ -132,7 +134,7 @@ def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
     return 0
 
 
-def _write(path: Path, results: Sequence[CellResult]) -> None:
+def _write_matrix_page(path: Path, results: Sequence[CellResult]) -> None:
     """Write the page, and the results beside it, from which `make docs` writes the page again."""
     from minikafka.bench.matrix.page import page
     from minikafka.bench.matrix.results import results_text

@@ -33,7 +33,7 @@ def printable_lines(text: str) -> str:
     return "\n".join(map(printable, text.split("\n")))
 
 
-def numbers_text(numbers: Sequence[int]) -> str:
+def join_numbers(numbers: Sequence[int]) -> str:
     """Return numbers with commas, a dash for none."""
     return ",".join(str(number) for number in numbers) or "-"
 
@@ -84,7 +84,7 @@ def show_table(
 
 
 @contextmanager
-def interruptible() -> Iterator[None]:
+def suppress_interrupt() -> Iterator[None]:
     """End the block at Ctrl-C, and continue with its results so far."""
     try:
         yield

@@ -29,10 +29,10 @@ def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
     # A value can have colons, as the lists of throttled replicas do.
     head, *configs = re.split(r":(?=[a-z][\w.]*=)", text)
     name, *numbers = head.split(":")
-    if not name or len(numbers) > 2 or not all(_is_count(each) for each in numbers):
+    if not name or len(numbers) > 2 or not all(_is_count(number) for number in numbers):
         shape = "NAME[:PARTITIONS[:RF]][:KEY=VALUE...], for example orders:6:3"
         raise ValueError(f"{option} must look like {shape}, not {text!r}")
-    counts = [int(each) for each in numbers]
+    counts = [int(number) for number in numbers]
     partitions = counts[0] if counts else 1
     factor = counts[1] if len(counts) == 2 else None
     return TopicSpec(name, partitions, factor, parse_pairs(option, configs))
@@ -49,7 +49,7 @@ def parse_pairs(option: str, items: Sequence[str], shape: str = "KEY=VALUE") -> 
     return pairs
 
 
-def check_target(option: str, file: str | None) -> None:
+def check_output_path(option: str, file: str | None) -> None:
     """Raise ValueError if a command could not write this file at its end."""
     if file is not None and (isdir(file) or not isdir(dirname(file) or ".")):
         raise ValueError(f"{option} must be a file in an existing directory, not {file}")
@@ -92,7 +92,7 @@ def parse_voters(text: str) -> dict[int, tuple[str, int]]:
     return voters
 
 
-def one_of(option: str, text: str, choices: Sequence[str]) -> str:
+def parse_choice(option: str, text: str, choices: Sequence[str]) -> str:
     """Return the choice that `text` names; upper case is accepted too."""
     if text.lower() not in choices:
         raise ValueError(f"{option} must be one of {', '.join(choices)}, not {text!r}")

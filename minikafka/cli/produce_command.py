@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from minikafka.cli.failures import CommandFailed, failures_of
+from minikafka.cli.failures import CommandFailed, translate_errors
 from minikafka.cli.output import show_note
-from minikafka.cli.parsing import one_of, parse_pairs
-from minikafka.cli.stdin_lines import numbered_lines
+from minikafka.cli.parsing import parse_choice, parse_pairs
+from minikafka.cli.stdin_lines import read_numbered_lines
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.producer import RemoteProducer
@@ -57,15 +57,15 @@ def produce(
     registry: str | None = None,
 ) -> int:
     """Send every line as a record, until stdin ends or a signal arrives."""
-    with failures_of(COMMAND):
+    with translate_errors(COMMAND):
         codecs = tuple(codec.name.lower() for codec in Codec)
-        codec = Codec[one_of("--compression", compression, codecs).upper()]
-        acks_number = _ACKS[one_of("--acks", acks, tuple(_ACKS))]
+        codec = Codec[parse_choice("--compression", compression, codecs).upper()]
+        acks_number = _ACKS[parse_choice("--acks", acks, tuple(_ACKS))]
         given = tuple(
             (name, value.encode())
             for name, value in parse_pairs("--header", headers, "NAME=VALUE").items()
         )
-        is_json = one_of("--format", form, ("value", "json")) == "json"
+        is_json = parse_choice("--format", form, ("value", "json")) == "json"
         if is_json and key_separator is not None:
             raise ValueError(
                 '--format json takes keys from the field "key": leave out --key-separator'
@@ -80,7 +80,7 @@ def produce(
     schemas = {part: name for part, name in names.items() if name is not None}
     separator = None if key_separator is None else key_separator.encode()
 
-    async def work(clients: ClusterClients) -> None:
+    async def produce_from_stdin(clients: ClusterClients) -> None:
         producer = RemoteProducer(
             clients.cluster,
             topic,
@@ -97,9 +97,9 @@ def produce(
         line_format = _LineFormat(topic, is_json, separator, given, tuple(schemas), encoder)
         oldest_ms = await _send_input(producer, line_format)
         if oldest_ms is not None:
-            await _note_expiry(clients.cluster, topic, oldest_ms)
+            await _warn_about_expired_records(clients.cluster, topic, oldest_ms)
 
-    return target.run(COMMAND, work)
+    return target.run(COMMAND, produce_from_stdin)
 
 
 def record_of_line(
@@ -107,13 +107,13 @@ def record_of_line(
 ) -> Outgoing:
     """Return the record of a line; it has no key if the line has no separator."""
     if separator is not None:
-        key, found, value = line.partition(separator)
-        if found:
+        key, has_separator, value = line.partition(separator)
+        if has_separator:
             return Outgoing(key, value, headers)
     return Outgoing(None, line, headers)
 
 
-def batches(records: Sequence[Outgoing]) -> Iterator[Sequence[Outgoing]]:
+def split_into_batches(records: Sequence[Outgoing]) -> Iterator[Sequence[Outgoing]]:
     """Split records into batches; a record above the size limit gets a batch of its own."""
     start = size = 0
     for position, record in enumerate(records):
@@ -143,7 +143,7 @@ class _LineFormat(Struct, frozen=True):
     encoded_parts: tuple[str, ...]
     encoder: LineEncoder | None
 
-    def record(self, number: int, line: bytes) -> Outgoing | None:
+    def parse_line(self, number: int, line: bytes) -> Outgoing | None:
         """Return the record of a line, or None for a blank line between JSON values.
 
         Raises:
@@ -152,15 +152,15 @@ class _LineFormat(Struct, frozen=True):
         if (self.is_json or self.encoder) and not line.strip():
             return None
         if self.is_json:
-            record = self._json_record(f"line {number}", line)
+            record = self._parse_json_line(f"line {number}", line)
         else:
             record = record_of_line(line, self.separator, self.headers)
         try:
-            return record if self.encoder is None else self.encoder.encoded(record)
+            return record if self.encoder is None else self.encoder.encode(record)
         except ValueError as error:
             raise InvalidInput(f"line {number}: {error}") from error
 
-    def _json_record(self, where: str, line: bytes) -> Outgoing:
+    def _parse_json_line(self, where: str, line: bytes) -> Outgoing:
         try:
             record = parse_record(line.decode(), where)
         except UnicodeDecodeError:
@@ -184,15 +184,17 @@ class _LineFormat(Struct, frozen=True):
 async def _send_input(producer: RemoteProducer, line_format: _LineFormat) -> int | None:
     """Send the lines of stdin; return the oldest timestamp that a line has, if any."""
     oldest_ms: int | None = None
-    with _progress() as advance:
+    with _show_progress() as advance:
         on_read = partial(advance, 0)
-        async for lines in numbered_lines(
+        async for lines in read_numbered_lines(
             sys.stdin.fileno(), on_read, is_json=line_format.is_json
         ):
             if not line_format.is_json and lines and lines[0][0] == 1:
-                _note_format([line.decode(errors="replace") for _, line in lines[:2]])
-            records, problem = _records(lines, line_format)
-            for batch in batches(records):
+                _warn_about_input_format(
+                    [line.decode(errors="replace") for _, line in lines[:2]]
+                )
+            records, problem = _parse_lines(lines, line_format)
+            for batch in split_into_batches(records):
                 await producer.send(batch, wall_ms())
             if problem is not None:
                 raise CommandFailed(COMMAND, f"{problem}. Only the lines before it were sent")
@@ -202,21 +204,21 @@ async def _send_input(producer: RemoteProducer, line_format: _LineFormat) -> int
     return oldest_ms
 
 
-def _records(
+def _parse_lines(
     lines: Sequence[tuple[int, bytes]], line_format: _LineFormat
 ) -> tuple[list[Outgoing], InvalidInput | None]:
     """Return the records up to the first invalid line, and the problem of that line."""
     records: list[Outgoing] = []
     try:
         for number, line in lines:
-            if (record := line_format.record(number, line)) is not None:
+            if (record := line_format.parse_line(number, line)) is not None:
                 records.append(record)
     except InvalidInput as error:
         return records, error
     return records, None
 
 
-def _note_format(first_lines: Sequence[str]) -> None:
+def _warn_about_input_format(first_lines: Sequence[str]) -> None:
     """Warn if the input is probably not meant as plain values."""
     if has_csv_header(first_lines):
         show_note(f"{COMMAND}: the input {CSV_NOTE}")
@@ -226,7 +228,9 @@ def _note_format(first_lines: Sequence[str]) -> None:
         )
 
 
-async def _note_expiry(cluster: RemoteCluster, topic: str, oldest_ms: int) -> None:
+async def _warn_about_expired_records(
+    cluster: RemoteCluster, topic: str, oldest_ms: int
+) -> None:
     """Warn if retention may delete records at once, because they have kept an old timestamp."""
     with suppress(KafkaError):  # a producer need not be allowed to read configs
         configs = {config.name: config.value or "" for config in await cluster.configs(topic)}
@@ -239,7 +243,7 @@ async def _note_expiry(cluster: RemoteCluster, topic: str, oldest_ms: int) -> No
 
 
 @contextmanager
-def _progress() -> Iterator[Callable[[int, int], None]]:
+def _show_progress() -> Iterator[Callable[[int, int], None]]:
     """Show progress if stderr is a terminal and the lines are not typed in."""
     if not sys.stderr.isatty() or sys.stdin.isatty():
         yield lambda records, read: None
@@ -254,9 +258,9 @@ def _progress() -> Iterator[Callable[[int, int], None]]:
         task = progress.add_task("produce", total=size, records=0)
         total = 0
 
-        def note(records: int, read: int) -> None:
+        def update_progress(records: int, read: int) -> None:
             nonlocal total
             total += records
             progress.update(task, advance=read, records=total)
 
-        yield note
+        yield update_progress

@@ -64,7 +64,7 @@ class ProjectState:
     def of(cls, project: Path) -> ProjectState:
         """Return the state of a directory, whether or not it has ever had a cluster."""
         name = os.fsencode(os.path.normcase(project.resolve()))
-        return cls(_root() / hashlib.sha256(name).hexdigest()[:16])
+        return cls(_state_root_folder() / hashlib.sha256(name).hexdigest()[:16])
 
     def is_running(self) -> bool:
         """Return True if the cluster's process exists."""
@@ -103,14 +103,16 @@ def current_project() -> ProjectState | None:
 
 def detached_clusters() -> list[DetachedCluster]:
     """Return the running clusters of all projects of this user."""
-    folders = sorted(_root().iterdir()) if os.path.isdir(_root()) else []
+    folders = (
+        sorted(_state_root_folder().iterdir()) if os.path.isdir(_state_root_folder()) else []
+    )
     clusters = (
         ProjectState(folder).ready_cluster() for folder in folders if is_private(folder)
     )
     return [cluster for cluster in clusters if cluster is not None]
 
 
-def _root() -> Path:
+def _state_root_folder() -> Path:
     return Path(user_state_folder(), "minikafka")
 
 

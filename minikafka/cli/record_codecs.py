@@ -42,7 +42,7 @@ class LineEncoder:
         for part, name in names.items():
             option = "--key-schema" if part == "key" else "--schema"
             try:
-                encoders[part] = await _encoder(
+                encoders[part] = await _load_encoder(
                     registry, f"{topic}-{part}", name.strip(), option
                 )
             except InvalidInput:
@@ -51,13 +51,14 @@ class LineEncoder:
                 raise ValueError(f"{option}: {error}") from error
         return cls(encoders)
 
-    def encoded(self, record: Outgoing) -> Outgoing:
+    def encode(self, record: Outgoing) -> Outgoing:
         """Return the encoded record; raise ValueError if it does not fit its schemas."""
         return record._replace(
-            key=self._part("key", record.key), value=self._part("value", record.value)
+            key=self._encode_key_or_value("key", record.key),
+            value=self._encode_key_or_value("value", record.value),
         )
 
-    def _part(self, part: str, text: bytes | None) -> bytes | None:
+    def _encode_key_or_value(self, part: str, text: bytes | None) -> bytes | None:
         # As Confluent's serializers do, write null without a schema: `consume` prints it so.
         if text is None or part not in self._encoders:
             return text
@@ -71,11 +72,13 @@ class LineEncoder:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
-async def _encoder(registry: RegistryClient, subject: str, name: str, option: str) -> Encoder:
+async def _load_encoder(
+    registry: RegistryClient, subject: str, name: str, option: str
+) -> Encoder:
     """Return the encoder of a file, which gets registered in `subject`, of an id or a subject."""
     message = None
-    if found := _MESSAGE.fullmatch(name):
-        name, message = found.groups()
+    if match := _MESSAGE.fullmatch(name):
+        name, message = match.groups()
     if name.isascii() and name.isdigit():
         schema = await registry.whole_schema(int(name))
     else:
@@ -109,7 +112,7 @@ class RemoteDecoder:
         self._registry = registry
         self._reported: set[int | str] = set()
 
-    async def decoded(self, record: Record) -> dict[str, DecodedPart]:
+    async def decode(self, record: Record) -> dict[str, DecodedPart]:
         """Return the parts, "key" and "value", that a schema decodes.
 
         Raises:
@@ -119,14 +122,14 @@ class RemoteDecoder:
         for part, data in (("key", record.key), ("value", record.value)):
             # Binary numbers begin with zeros, and no schema has the id 0.
             if (
-                found := split_schema_id(part, data, record.headers)
-            ) is None or found.schema == 0:
+                marked := split_schema_id(part, data, record.headers)
+            ) is None or marked.schema == 0:
                 continue
             try:
-                parts[part] = DecodedPart(found.schema, await self._registry.decode(found))
+                parts[part] = DecodedPart(marked.schema, await self._registry.decode(marked))
             except ValueError as error:
-                if found.schema not in self._reported and len(self._reported) < _SCHEMAS_MAX:
-                    self._reported.add(found.schema)
-                    place = f"the {part} at {record.partition}:{record.offset}"
-                    show_note(f"minikafka consume: {place} stays as it is: {error}")
+                if marked.schema not in self._reported and len(self._reported) < _SCHEMAS_MAX:
+                    self._reported.add(marked.schema)
+                    description = f"the {part} at {record.partition}:{record.offset}"
+                    show_note(f"minikafka consume: {description} stays as it is: {error}")
         return parts

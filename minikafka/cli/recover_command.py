@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from minikafka.cli.consume_command import FORMATS, print_lines
-from minikafka.cli.failures import failures_of
+from minikafka.cli.failures import translate_errors
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
@@ -24,18 +24,19 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     directory = Path(expand_home(directory))
     listing = sys.stdout if only_list else sys.stderr
     total = 0
-    with failures_of("minikafka recover"):
+    with translate_errors("minikafka recover"):
         if not any(directory.rglob("meta.properties")):
             raise ValueError(
                 f"{directory} has no data of a broker. Name the directory of --data"
             )
-        for place, at_ms, _, path in sorted(_kept_files(directory)):
-            if topic not in (None, place.topic):
+        for partition, at_ms, _, path in sorted(_find_set_aside_files(directory)):
+            if topic not in (None, partition.topic):
                 continue
             content = file_content(path)
-            count, first, last, unread = 0, 0, 0, len(content)
+            count = first = last = 0
+            unread = len(content)
             for batch in valid_batches(content):
-                records = consumer_records(place, batch, 0)
+                records = consumer_records(partition, batch, 0)
                 first = first if count else batch.base_offset
                 last = batch.last_offset
                 count = count + len(records)
@@ -44,10 +45,10 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
             if count:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
                 what = f"{format_count(count, 'record')} at the offsets {first} to {last}"
-                line = f"{place}: {what}, set aside at {time} in {path}"
+                line = f"{partition}: {what}, set aside at {time} in {path}"
                 print(printable(line), file=listing)
             if unread:
-                line = f"{place}: skipped {format_count(unread, 'damaged byte')} in {path}"
+                line = f"{partition}: skipped {format_count(unread, 'damaged byte')} in {path}"
                 print(printable(line), file=listing)
             total += count + unread
     if not total:
@@ -56,7 +57,7 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     return 0
 
 
-def _kept_files(directory: Path) -> Iterator[tuple[TopicPartition, int, int, Path]]:
+def _find_set_aside_files(directory: Path) -> Iterator[tuple[TopicPartition, int, int, Path]]:
     """Yield partition, time, first offset and path of each file that has left a log."""
     for path in directory.resolve().rglob("*-*/*"):
         log_name = path.parent.name.lstrip("+")

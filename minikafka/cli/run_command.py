@@ -12,12 +12,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.cli.broker_settings import access_lines
+from minikafka.cli.broker_settings import format_client_access
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.running import run_until_signal
-from minikafka.cli.up import StartedCluster, serving
+from minikafka.cli.up import StartedCluster, serve_cluster
 from minikafka.cli.up_options import (
     BROKERS_VARIABLE,
     CLUSTER_VARIABLES,
@@ -47,7 +47,9 @@ SIGNALLED = 128
 _LOOPBACK = ("localhost", "127.", "[::1]")
 
 
-def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[str]) -> int:
+def run_with_cluster(
+    options: UpOptions, variables: Sequence[str], command: Sequence[str]
+) -> int:
     """Start a cluster, run the command, stop the cluster, and return the command's exit code.
 
     Args:
@@ -79,29 +81,29 @@ def run_beside(options: UpOptions, variables: Sequence[str], command: Sequence[s
         raise UsageFailed(COMMAND, "{http} needs the HTTP API: leave out --http-port off")
     codes: list[int] = []
 
-    async def work(started: StartedCluster) -> None:
+    async def run_user_command(started: StartedCluster) -> None:
         with tempfile.TemporaryDirectory(
             prefix="minikafka-", ignore_cleanup_errors=True
         ) as path:
             listener = local_listener(started.cluster, COMMAND)
-            values = _values(started, listener, Path(path))
-            added = _variables(started, listener, values["address"], Path(path))
+            values = _placeholder_values(started, listener, Path(path))
+            added = _cluster_environment(started, listener, values["address"], Path(path))
             added |= {
                 name: expand(text, values, foreign=True) for name, text in environment.items()
             }
-            words = [expand(each, values, foreign=True) for each in command]
+            words = [expand(word, values, foreign=True) for word in command]
             # Inherited addresses are those of another cluster.
             inherited = {
                 name: text for name, text in os.environ.items() if name not in CLUSTER_VARIABLES
             }
-            codes.append(await _exit_code(words, inherited | added))
+            codes.append(await _run_subprocess(words, inherited | added))
 
-    run_until_signal(serving(options, work, has_client=True))
+    run_until_signal(serve_cluster(options, run_user_command, has_client=True))
     # After a signal during the start the command has not run, which is no success.
     return codes[0] if codes else SIGNALLED + signal.SIGINT
 
 
-def _values(started: StartedCluster, listener: str, folder: Path) -> dict[str, str]:
+def _placeholder_values(started: StartedCluster, listener: str, folder: Path) -> dict[str, str]:
     """Return the values of the placeholders."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         free_port = server.getsockname()[1]
@@ -128,7 +130,7 @@ def local_listener(cluster: AsyncCluster, command: str) -> str:
     return cluster.listeners[0]
 
 
-def _variables(
+def _cluster_environment(
     started: StartedCluster, listener: str, address: str, folder: Path
 ) -> dict[str, str]:
     """Return the variables that each command gets. Other commands of minikafka read most of them."""
@@ -149,11 +151,11 @@ def _variables(
 
 def client_properties(cluster: AsyncCluster, listener: str, command: str) -> str:
     """Return the settings of a Java client; nothing if the listener has neither TLS nor SASL."""
-    security = access_lines(command, security_of(cluster).access(listener=listener))
+    security = format_client_access(command, security_of(cluster).access(listener=listener))
     return security and f"bootstrap.servers={cluster.addresses(listener)}\n{security}"
 
 
-async def _exit_code(command: Sequence[str], environment: Mapping[str, str]) -> int:
+async def _run_subprocess(command: Sequence[str], environment: Mapping[str, str]) -> int:
     """Run the command with the streams and the terminal of this process, and forward signals."""
     family = ProcessFamily()
     try:

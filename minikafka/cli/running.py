@@ -43,7 +43,7 @@ def run_until_signal(work: Coroutine[None, None, int], *, hurry: bool = False) -
         hurry: a second signal ends the process at once, with exit code 128 + signal number.
     """
     try:
-        return asyncio.run(_signalled(work, hurry=hurry))
+        return asyncio.run(_run_with_signal_handlers(work, hurry=hurry))
     except (asyncio.CancelledError, KeyboardInterrupt):
         return 0
     except OSError as error:
@@ -54,7 +54,7 @@ def run_until_signal(work: Coroutine[None, None, int], *, hurry: bool = False) -
 
 
 @contextmanager
-def interrupts() -> Iterator[list[int]]:
+def interrupt_on_signals() -> Iterator[list[int]]:
     """Turn each signal that ends a command into a `KeyboardInterrupt`; yield their numbers.
 
     A closed terminal sends SIGHUP twice, so after the first signal only Ctrl-C interrupts again.
@@ -77,7 +77,7 @@ def interrupts() -> Iterator[list[int]]:
             signal.signal(number, handler)
 
 
-def polls(timeout_s: float) -> Iterator[float]:
+def poll_until_timeout(timeout_s: float) -> Iterator[float]:
     """Yield the elapsed seconds, at once and then at short intervals until the timeout."""
     started = time.monotonic()  # noqa: TID251 - the user's time
     elapsed_s = 0.0
@@ -97,21 +97,21 @@ async def run_while(condition: Callable[[], bool], work: Coroutine[None, None, i
 
     timer: asyncio.TimerHandle
 
-    def look() -> None:
+    def check_condition() -> None:
         nonlocal timer
         if condition():
-            timer = loop.call_later(_WATCH_S, look)
+            timer = loop.call_later(_WATCH_S, check_condition)
         elif not task.cancelling():  # a second cancellation would cut the shutdown short
             task.cancel()
 
-    timer = loop.call_later(_WATCH_S, look)
+    timer = loop.call_later(_WATCH_S, check_condition)
     try:
         return await work
     finally:
         timer.cancel()
 
 
-def collect_rarely() -> None:
+def reduce_garbage_collection() -> None:
     """Exclude all current objects from garbage collection, and collect less often.
 
     Batches have no reference cycles; collecting every 700 allocations costs 15 % of a produce.
@@ -121,34 +121,34 @@ def collect_rarely() -> None:
     gc.enable()
 
 
-def collect_after_restart(fault: Fault) -> None:
+def collect_garbage_after_restart(fault: Fault) -> None:
     """Free the former process of a broker, whose reference cycles hold a copy of its logs.
 
-    After `collect_rarely`, a full collection may not come for days.
+    After `reduce_garbage_collection`, a full collection may not come for days.
     """
     if isinstance(fault, Restart):
         gc.unfreeze()
         gc.collect()
 
 
-async def _signalled(work: Coroutine[None, None, int], *, hurry: bool) -> int:
+async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, hurry: bool) -> int:
     task = asyncio.current_task()
     assert task is not None
     loop = asyncio.get_running_loop()
     if logging.lastResort is not None:
         logging.lastResort.setFormatter(_PrintableFormatter())
     report_lack_of_descriptors(loop)
-    _end_without_memory(loop)
+    _exit_on_memory_error(loop)
     signalled = False
 
-    def end(number: int) -> None:
+    def cancel_on_signal(number: int) -> None:
         nonlocal signalled
         if signalled and hurry:
             os._exit(128 + number)
         signalled = True
         task.cancel()
 
-    on_signals(loop, end)
+    on_signals(loop, cancel_on_signal)
     return await work
 
 
@@ -161,14 +161,14 @@ class _PrintableFormatter(logging.Formatter):
         return printable_lines(super().format(record))
 
 
-def _end_without_memory(loop: asyncio.AbstractEventLoop) -> None:
+def _exit_on_memory_error(loop: asyncio.AbstractEventLoop) -> None:
     """End the process with one line at the first `MemoryError`.
 
     The state of a broker can be incomplete after it. A broker with files recovers at its next start.
     """
     report = loop.get_exception_handler()
 
-    def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    def handle_loop_exception(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         if isinstance(context.get("exception"), MemoryError):
             os.write(sys.stderr.fileno(), OUT_OF_MEMORY)
             os._exit(1)
@@ -177,4 +177,4 @@ def _end_without_memory(loop: asyncio.AbstractEventLoop) -> None:
         else:
             report(loop, context)
 
-    loop.set_exception_handler(handle)
+    loop.set_exception_handler(handle_loop_exception)

@@ -12,8 +12,8 @@ from urllib.parse import quote
 from minikafka.cli.api_client import ApiClient
 from minikafka.cli.cluster_lookup import find_api
 from minikafka.cli.failures import ClusterUnreachable
-from minikafka.cli.output import numbers_text, on_terminal, show_lines, show_table
-from minikafka.cli.running import polls
+from minikafka.cli.output import join_numbers, on_terminal, show_lines, show_table
+from minikafka.cli.running import poll_until_timeout
 
 _ANSWER_S_MIN = 5.0
 """The time for one response, even if the timeout of a wait is shorter."""
@@ -57,7 +57,7 @@ def high_watermark(partition: Mapping[str, Any]) -> int | None:
 
 def total_lag(group: Mapping[str, Any]) -> int | None:
     """Return a group's lag over all partitions, or None if it has no committed offset."""
-    lags = [each["lag"] for each in group["offsets"] if each["lag"] is not None]
+    lags = [offset["lag"] for offset in group["offsets"] if offset["lag"] is not None]
     return sum(lags) if lags else None
 
 
@@ -71,9 +71,13 @@ def status(url: str | None, timeout_s: float) -> int:
     show_lines([f"{head} bootstrap.servers={cluster['bootstrap_servers']}"])
     _show_brokers(now.brokers)
     columns = ("partition", "leader", "epoch", "replicas", "isr", "high_watermark")
-    rows = [_partition_row(topic, each) for topic in now.topics for each in topic["partitions"]]
-    _show("partition", columns, rows)
-    _show("group", ("group", "type", "state", "lag"), map(_group_row, now.groups))
+    rows = [
+        _partition_row(topic, partition)
+        for topic in now.topics
+        for partition in topic["partitions"]
+    ]
+    _print_rows("partition", columns, rows)
+    _print_rows("group", ("group", "type", "state", "lag"), map(_group_row, now.groups))
     return 0
 
 
@@ -82,7 +86,7 @@ def cause_fault(
 ) -> int:
     """Cause a fault of a broker or link; show the broker, if the fault has one."""
     with closing(find_api(f"minikafka {verb}", url, timeout_s)) as api:
-        broker = api.ask("POST", path, body)
+        broker = api.request("POST", path, body)
     if broker:
         _show_brokers([broker])
     return 0
@@ -90,7 +94,7 @@ def cause_fault(
 
 def wait_for_start(command: str, url: str | None, timeout_s: float) -> float:
     """Wait until the cluster answers; return the seconds that this has taken."""
-    for elapsed_s in polls(timeout_s):
+    for elapsed_s in poll_until_timeout(timeout_s):
         try:
             with closing(
                 find_api(command, url, max(timeout_s - elapsed_s, _ANSWER_S_MIN), start_s=0)
@@ -103,16 +107,16 @@ def wait_for_start(command: str, url: str | None, timeout_s: float) -> float:
     raise failure
 
 
-def request_faults(
+def run_faults_command(
     verb: str, url: str | None, timeout_s: float, rule: Mapping[str, Any] | None = None
 ) -> int:
     """Run `faults add`, `list` or `clear`; show the faults in the answer."""
     method = {"add": "POST", "list": "GET", "clear": "DELETE"}[verb]
     with closing(find_api(f"minikafka faults {verb}", url, timeout_s)) as api:
-        answer = api.ask(method, "/v1/faults", rule)
+        answer = api.request(method, "/v1/faults", rule)
     if verb != "clear":
         faults = answer["faults"] if verb == "list" else [answer]
-        _show("fault", ("fault", "api", "fired", "rule"), map(_fault_row, faults))
+        _print_rows("fault", ("fault", "api", "fired", "rule"), map(_fault_row, faults))
     return 0
 
 
@@ -126,10 +130,10 @@ def _fault_row(fault: Mapping[str, Any]) -> Sequence[str]:
 
 
 def _show_brokers(brokers: Iterable[Mapping[str, Any]]) -> None:
-    _show("broker", ("broker", "state", "fenced", "leads"), map(_broker_row, brokers))
+    _print_rows("broker", ("broker", "state", "fenced", "leads"), map(_broker_row, brokers))
 
 
-def _show(kind: str, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+def _print_rows(kind: str, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
     """Draw a table; in a pipe write a line per row: kind, name, then column=value."""
     if on_terminal():
         show_table(None, columns, rows)
@@ -151,8 +155,8 @@ def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Se
         f"{topic['name']}-{partition['partition']}",
         "none" if leader is None else str(leader),
         str(partition["leader_epoch"]),
-        numbers_text(partition["replicas"]),
-        numbers_text(partition["isr"]),
+        join_numbers(partition["replicas"]),
+        join_numbers(partition["isr"]),
         "-" if watermark is None else str(watermark),
     )
 

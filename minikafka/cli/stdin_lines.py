@@ -13,7 +13,7 @@ from minikafka.harness.user_files import FILE_BYTES_MAX, decode_text
 _CHUNK_BYTES = 1 << 18
 
 
-async def numbered_lines(
+async def read_numbered_lines(
     file_descriptor: int, on_read: Callable[[int], None], *, is_json: bool
 ) -> AsyncIterator[list[tuple[int, bytes]]]:
     """Yield the lines that have arrived, with their numbers.
@@ -31,8 +31,8 @@ async def numbered_lines(
             # Tools of Windows begin a file with a byte-order mark, which is no part of a record.
             chunk = (rest + chunk).removeprefix(codecs.BOM_UTF8)
             rest = b""
-            if is_json and _begins_document(chunk):
-                yield await _document(chunk, chunks)
+            if is_json and _starts_json_document(chunk):
+                yield await _read_json_document(chunk, chunks)
                 return
         lines, rest = split_lines(rest, chunk)
         yield list(enumerate(lines, next_number))
@@ -41,14 +41,16 @@ async def numbered_lines(
         yield [(next_number, rest)]
 
 
-def _begins_document(data: bytes) -> bool:
+def _starts_json_document(data: bytes) -> bool:
     first, line_end, _ = data.lstrip().partition(b"\n")
     if first.startswith((b"[", codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return True
     return bool(line_end) and not first.rstrip().endswith(b"}")
 
 
-async def _document(start: bytes, chunks: AsyncIterator[bytes]) -> list[tuple[int, bytes]]:
+async def _read_json_document(
+    start: bytes, chunks: AsyncIterator[bytes]
+) -> list[tuple[int, bytes]]:
     data = bytearray(start)
     async for chunk in chunks:
         data += chunk
@@ -64,14 +66,14 @@ async def read_chunks(file_descriptor: int) -> AsyncIterator[bytes]:
     The descriptor stays in blocking mode, because a terminal shares that mode with the shell.
     """
     while True:
-        await _readable(file_descriptor)
+        await _wait_until_readable(file_descriptor)
         chunk = os.read(file_descriptor, _CHUNK_BYTES)
         if not chunk:
             return
         yield chunk
 
 
-async def _readable(file_descriptor: int) -> None:
+async def _wait_until_readable(file_descriptor: int) -> None:
     loop = asyncio.get_running_loop()
     ready = asyncio.Event()
     try:

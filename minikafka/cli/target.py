@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from minikafka.cli.bootstrap import connect
 from minikafka.cli.cluster_lookup import DEFAULT_REGISTRY, find_brokers
-from minikafka.cli.failures import failures_of
+from minikafka.cli.failures import translate_errors
 from minikafka.cli.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
@@ -53,13 +53,13 @@ class Target(Struct, frozen=True):
 
     def run(self, command: str, work: Callable[[ClusterClients], Awaitable[object]]) -> int:
         """Connect, do the work and disconnect; return the exit code."""
-        with failures_of(command):
+        with translate_errors(command):
             addresses = find_brokers(
                 command, self.bootstrap_servers, self.command_config, self.timeout_s
             )
 
-        async def connected() -> int:
-            with failures_of(command):
+        async def connect_and_run() -> int:
+            with translate_errors(command):
                 cluster = await connect(
                     addresses.bootstrap_servers, addresses.security, self.timeout_s
                 )
@@ -69,4 +69,4 @@ class Target(Struct, frozen=True):
                     await cluster.close()
             return 0
 
-        return run_until_signal(connected())
+        return run_until_signal(connect_and_run())

@@ -1,6 +1,6 @@
 """`minikafka top`: a view of a running `minikafka up` that refreshes itself.
 
-`frame` is a pure function of two snapshots: rates are the differences between them. Names are
+`render_frame` is a pure function of two snapshots: rates are the differences between them. Names are
 wrapped in rich's Text, which does not read them as markup.
 """
 
@@ -45,40 +45,46 @@ async def _watch(api: ApiClient, interval_s: float, *, once: bool, internal: boo
     console = Console(width=None if on_terminal() else PIPE_WIDTH)
     now = take_snapshot(api, internal=internal)
     if once:
-        console.print(frame(None, now, rows=None))
+        console.print(render_frame(None, now, rows=None))
         return 0
     with Live(console=console, screen=on_terminal(), auto_refresh=False) as live:
         before = None
         while True:
-            live.update(frame(before, now, rows=_rows_max(console, now)), refresh=True)
+            live.update(
+                render_frame(before, now, rows=_max_partition_rows(console, now)), refresh=True
+            )
             await asyncio.sleep(interval_s)
             # The requests block the loop, which has no other task.
             before, now = now, take_snapshot(api, internal=internal)
 
 
-def _rows_max(console: Console, now: Snapshot) -> int:
+def _max_partition_rows(console: Console, now: Snapshot) -> int:
     taken = OTHER_LINES + len(now.brokers) + min(len(now.groups), GROUPS_MAX)
     return max(3, console.size.height - taken)
 
 
-def frame(before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
+def render_frame(before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
     """Return the drawing of a snapshot.
 
     Args:
         before: the previous snapshot, for rates.
         rows: limit for partitions; None shows all.
     """
-    lines = sorted(_partition_lines(before, now), key=_interest)
+    lines = sorted(_partition_lines(before, now), key=_partition_sort_key)
     shown = lines[:rows]
-    parts: list[RenderableType] = [_head(now), _brokers(now), _partitions(shown)]
+    parts: list[RenderableType] = [
+        _render_header(now),
+        _render_brokers(now),
+        _render_partitions(shown),
+    ]
     if len(shown) < len(lines):
         parts.append(Text(f"  and {len(lines) - len(shown)} more partitions", style="dim"))
     if now.groups:
-        parts.append(_groups(now.groups))
+        parts.append(_render_groups(now.groups))
     return Group(*parts, Text(f"  {LEGEND}", style="dim"))
 
 
-def _head(now: Snapshot) -> Text:
+def _render_header(now: Snapshot) -> Text:
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else cluster["controller"]
     line = Text.assemble(
@@ -96,26 +102,26 @@ def _head(now: Snapshot) -> Text:
     return line
 
 
-def _brokers(now: Snapshot) -> Table:
-    table = _table("broker", "state", "leads", "address")
-    for each in now.brokers:
-        state = str(each["state"])
+def _render_brokers(now: Snapshot) -> Table:
+    table = _create_table("broker", "state", "leads", "address")
+    for broker in now.brokers:
+        state = str(broker["state"])
         style = ""
-        if state != "up" or each["fenced"] is not False:
+        if state != "up" or broker["fenced"] is not False:
             style = "red" if state == "down" else "yellow"
-        if each["fenced"]:
+        if broker["fenced"]:
             state += ", fenced"
-        if each["controller"]:
+        if broker["controller"]:
             state += ", controller"
-        address = "" if each["host"] is None else f"{each['host']}:{each['port']}"
-        cells = (str(each["id"]), state, str(each["leads"]), address)
+        address = "" if broker["host"] is None else f"{broker['host']}:{broker['port']}"
+        cells = (str(broker["id"]), state, str(broker["leads"]), address)
         table.add_row(*(Text(printable(cell)) for cell in cells), style=style)
     return table
 
 
 @dataclass(frozen=True)
 class _Line:
-    place: tuple[str, int]
+    partition: tuple[str, int]
     state: Mapping[str, Any]
     watermark: int | None
     per_second: float
@@ -123,41 +129,41 @@ class _Line:
 
 def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
     former = [] if before is None else _partition_lines(None, before)
-    earlier = {line.place: line.watermark for line in former}
+    earlier = {line.partition: line.watermark for line in former}
     passed = 0.0 if before is None else max(now.seconds - before.seconds, 0.001)
     lines = []
     for topic in now.topics:
         for state in topic["partitions"]:
-            place = (topic["name"], state["partition"])
+            partition = (topic["name"], state["partition"])
             watermark = high_watermark(state)
-            was = earlier.get(place)
+            was = earlier.get(partition)
             moved = 0 if watermark is None or was is None else max(0, watermark - was)
-            lines.append(_Line(place, state, watermark, moved / passed if moved else 0.0))
+            lines.append(_Line(partition, state, watermark, moved / passed if moved else 0.0))
     return lines
 
 
-def _interest(line: _Line) -> tuple[bool, bool, float, tuple[str, int]]:
+def _partition_sort_key(line: _Line) -> tuple[bool, bool, float, tuple[str, int]]:
     """Sort leaderless partitions first, then under-replicated ones, then busy ones."""
     short = len(line.state["isr"]) < len(line.state["replicas"])
-    return (line.state["leader"] is not None, not short, -line.per_second, line.place)
+    return (line.state["leader"] is not None, not short, -line.per_second, line.partition)
 
 
-def _partitions(lines: Sequence[_Line]) -> Table:
-    table = _table("partition", "leader", "epoch", "replicas", "watermark", "per second")
+def _render_partitions(lines: Sequence[_Line]) -> Table:
+    table = _create_table("partition", "leader", "epoch", "replicas", "watermark", "per second")
     for line in lines:
         leader = line.state["leader"]
         table.add_row(
-            Text(printable(f"{line.place[0]}-{line.place[1]}")),
+            Text(printable(f"{line.partition[0]}-{line.partition[1]}")),
             Text("none", style="bold red") if leader is None else Text(str(leader)),
             str(line.state["leader_epoch"]),
-            _replicas(line.state),
+            _render_replicas(line.state),
             "-" if line.watermark is None else f"{line.watermark:,}",
             f"{line.per_second:,.0f}" if line.per_second else "",
         )
     return table
 
 
-def _replicas(state: Mapping[str, Any]) -> Text:
+def _render_replicas(state: Mapping[str, Any]) -> Text:
     ends = {log["broker"]: log["log_end_offset"] for log in state["logs"]}
     text = Text()
     for broker in state["replicas"]:
@@ -175,8 +181,8 @@ def _replicas(state: Mapping[str, Any]) -> Text:
     return text
 
 
-def _groups(groups: Sequence[Mapping[str, Any]]) -> Table:
-    table = _table("group", "type", "state", "members", "lag")
+def _render_groups(groups: Sequence[Mapping[str, Any]]) -> Table:
+    table = _create_table("group", "type", "state", "members", "lag")
     for group in groups[:GROUPS_MAX]:
         lag = total_lag(group)
         cells = (
@@ -190,7 +196,7 @@ def _groups(groups: Sequence[Mapping[str, Any]]) -> Table:
     return table
 
 
-def _table(*columns: str) -> Table:
+def _create_table(*columns: str) -> Table:
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, header_style="dim")
     for column in columns:
         right = column in ("leads", "epoch", "watermark", "per second", "members", "lag")

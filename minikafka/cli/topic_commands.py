@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
-from minikafka.cli.failures import failures_of
-from minikafka.cli.output import numbers_text, on_terminal, show_lines, show_table
+from minikafka.cli.failures import translate_errors
+from minikafka.cli.output import join_numbers, on_terminal, show_lines, show_table
 from minikafka.cli.parsing import parse_pairs
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
@@ -16,10 +16,10 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 def list_topics(target: Target, *, internal: bool) -> int:
     """Show the topics, sorted by name; in a pipe only the names, one per line."""
 
-    async def work(clients: ClusterClients) -> None:
-        found = await clients.cluster.topics()
+    async def fetch_and_print(clients: ClusterClients) -> None:
+        by_name = await clients.cluster.topics()
         shown = [
-            topic for _, topic in sorted(found.items()) if internal or not topic.is_internal
+            topic for _, topic in sorted(by_name.items()) if internal or not topic.is_internal
         ]
         if not on_terminal():
             show_lines(topic.name for topic in shown)
@@ -30,7 +30,7 @@ def list_topics(target: Target, *, internal: bool) -> int:
         ]
         show_table(None, ("topic", "partitions", "replication factor"), rows)
 
-    return target.run("minikafka topics list", work)
+    return target.run("minikafka topics list", fetch_and_print)
 
 
 def create_topic(
@@ -44,28 +44,28 @@ def create_topic(
 ) -> int:
     """Create a topic."""
     command = "minikafka topics create"
-    with failures_of(command):
+    with translate_errors(command):
         pairs = parse_pairs("--config", config)
 
-    async def work(clients: ClusterClients) -> None:
-        with _accepting(ErrorCode.TOPIC_ALREADY_EXISTS if if_not_exists else None):
+    async def send_create(clients: ClusterClients) -> None:
+        with _ignore_error_code(ErrorCode.TOPIC_ALREADY_EXISTS if if_not_exists else None):
             await clients.admin.create_topic(topic, partitions, replication_factor, pairs)
 
-    return target.run(command, work)
+    return target.run(command, send_create)
 
 
 def delete_topic(target: Target, topic: str, *, if_exists: bool) -> int:
     """Delete a topic."""
 
-    async def work(clients: ClusterClients) -> None:
-        with _accepting(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None):
+    async def send_delete(clients: ClusterClients) -> None:
+        with _ignore_error_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None):
             await clients.admin.delete_topic(topic)
 
-    return target.run("minikafka topics delete", work)
+    return target.run("minikafka topics delete", send_delete)
 
 
 @contextmanager
-def _accepting(code: ErrorCode | None) -> Iterator[None]:
+def _ignore_error_code(code: ErrorCode | None) -> Iterator[None]:
     try:
         yield
     except KafkaError as error:
@@ -85,14 +85,14 @@ def alter_topic(
 ) -> int:
     """Add partitions and set configs. If either change is invalid, make neither."""
     command = "minikafka topics alter"
-    with failures_of(command):
+    with translate_errors(command):
         pairs = parse_pairs("--config", config)
         if partitions is None and not pairs:
             raise ValueError(
                 "there is nothing to change; add --partitions N or --config KEY=VALUE"
             )
 
-    async def work(clients: ClusterClients) -> None:
+    async def apply_changes(clients: ClusterClients) -> None:
         await clients.cluster.topic(topic)  # unlike the errors below, its error names the topic
         if pairs:
             if partitions is not None:
@@ -101,39 +101,43 @@ def alter_topic(
         if partitions is not None:
             await clients.admin.add_partitions(topic, partitions)
 
-    return target.run(command, work)
+    return target.run(command, apply_changes)
 
 
 def describe_topics(target: Target, topic: str | None) -> int:
     """Show one topic, or all that are not internal: a line each, and one per partition."""
 
-    async def work(clients: ClusterClients) -> None:
+    async def fetch_and_print(clients: ClusterClients) -> None:
         if topic is None:
-            found = await clients.cluster.topics()
-            shown = [each for _, each in sorted(found.items()) if not each.is_internal]
+            by_name = await clients.cluster.topics()
+            shown = [
+                metadata for _, metadata in sorted(by_name.items()) if not metadata.is_internal
+            ]
         else:
             shown = [await clients.cluster.topic(topic)]
-        for each in shown:
-            _show_topic(each, await clients.cluster.configs(each.name))
+        for metadata in shown:
+            _show_topic(metadata, await clients.cluster.configs(metadata.name))
 
-    return target.run("minikafka topics describe", work)
+    return target.run("minikafka topics describe", fetch_and_print)
 
 
 def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:
-    given = ",".join(f"{each.name}={each.value}" for each in configs if each.given) or "-"
+    given = (
+        ",".join(f"{config.name}={config.value}" for config in configs if config.given) or "-"
+    )
     head = (
         f"{topic.name} id={topic.topic_id or '-'} partitions={len(topic.partitions)} "
         f"replication_factor={_replication_factor(topic)} configs={given}"
     )
     rows = [
         (
-            str(each.number),
-            "none" if each.leader < 0 else str(each.leader),
-            numbers_text(each.replicas),
-            numbers_text(each.isr),
-            numbers_text(each.offline),
+            str(partition.number),
+            "none" if partition.leader < 0 else str(partition.leader),
+            join_numbers(partition.replicas),
+            join_numbers(partition.isr),
+            join_numbers(partition.offline),
         )
-        for each in topic.partitions
+        for partition in topic.partitions
     ]
     if on_terminal():
         show_table(head, ("partition", "leader", "replicas", "isr", "offline"), rows)
@@ -147,4 +151,4 @@ def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:
 
 
 def _replication_factor(topic: RemoteTopic) -> int:
-    return max((len(each.replicas) for each in topic.partitions), default=0)
+    return max((len(partition.replicas) for partition in topic.partitions), default=0)

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from importlib.util import find_spec
 
-from minikafka.cli.engines import run_on
-from minikafka.cli.failures import CommandFailed, UsageFailed, failures_of
-from minikafka.cli.output import interruptible, show_note, show_text, with_progress
-from minikafka.cli.parsing import check_target
+from minikafka.cli.engines import run_seeds_on_engine
+from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
+from minikafka.cli.output import show_note, show_text, suppress_interrupt, with_progress
+from minikafka.cli.parsing import check_output_path
 from minikafka.core.base.extras import install_advice
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.replay import Replay, replay, run_here, unlike_workers
@@ -45,11 +45,11 @@ def trial(
         write_to: file for a test with only these faults.
         picture_file: file for the picture of the run.
     """
-    job = _job(seconds, profile, mutate)
-    with failures_of("minikafka trial"):
-        check_target("--write", write_to)
-        check_target("--picture", picture_file)
-    with failures_of_runs("minikafka trial"):
+    job = _build_trial_job(seconds, profile, mutate)
+    with translate_errors("minikafka trial"):
+        check_output_path("--write", write_to)
+        check_output_path("--picture", picture_file)
+    with translate_simulation_errors("minikafka trial"):
         again = None
         if in_process:
             job.prepare()
@@ -60,10 +60,12 @@ def trial(
         else:
             (report,) = run_seeds(job, [seed], jobs=1)
         if not report.ok and not as_json:
-            _explain(job, report, again or replay(job, report, timeline_lines=timeline_lines))
-            _shrink(job, report, shrink_s, write_to)
+            _explain_violation(
+                job, report, again or replay(job, report, timeline_lines=timeline_lines)
+            )
+            _shrink_faults(job, report, shrink_s, write_to)
         if picture_file is not None:
-            _draw(job, seed, picture_file)
+            _write_picture(job, seed, picture_file)
     show_text(json.dumps(report.as_dict()) if as_json else report.line())
     return 0 if report.ok else 1
 
@@ -85,23 +87,27 @@ def trials(
 
     Ctrl-C ends the run with a summary of the finished seeds.
     """
-    job = _job(seconds, profile, mutate)
+    job = _build_trial_job(seconds, profile, mutate)
     clock = time.monotonic  # noqa: TID251 - the user's waiting time
     began = clock()
     ran = violated = 0
     virtual_s = 0.0
 
-    def title() -> str:
+    def progress_title() -> str:
         return f"seeds, {violated} violated" if violated else "seeds"
 
-    reports = run_on(scheduler, job, range(first, end), jobs=jobs)
-    with failures_of_runs("minikafka trials"), interruptible(), closing(reports):
-        for report in with_progress(reports, end - first, title):
+    reports = run_seeds_on_engine(scheduler, job, range(first, end), jobs=jobs)
+    with (
+        translate_simulation_errors("minikafka trials"),
+        suppress_interrupt(),
+        closing(reports),
+    ):
+        for report in with_progress(reports, end - first, progress_title):
             ran += 1
             virtual_s += report.virtual_s
             if not report.ok:
                 violated += 1
-                lines = (report.line(), report.sentence, _replay_line(job, report.seed))
+                lines = (report.line(), report.sentence, _replay_command(job, report.seed))
                 show_text("\n    ".join(filter(None, lines)))
                 if stop_at_first:
                     break
@@ -112,12 +118,12 @@ def trials(
     return 1 if violated else 0
 
 
-def _job(seconds: float, profile: str, mutate: str | None) -> Job:
+def _build_trial_job(seconds: float, profile: str, mutate: str | None) -> Job:
     options = {"seconds": seconds, "profile": profile.lower(), "mutate": mutate}
     return Job(TARGET, options, check=CHECK, imports=(CLIENTS,))
 
 
-def _replay_line(job: Job, seed: int) -> str:
+def _replay_command(job: Job, seed: int) -> str:
     """Return the command that replays a seed."""
     options = job.options
     words = ["minikafka", "trial", "--seed", str(seed), "--seconds", f"{options['seconds']:g}"]
@@ -128,11 +134,11 @@ def _replay_line(job: Job, seed: int) -> str:
     return command_line(words)
 
 
-def _explain(job: Job, report: Report, again: Replay) -> None:
+def _explain_violation(job: Job, report: Report, again: Replay) -> None:
     """Show the violation, whether a replay gave the same, and the command to replay it."""
     lines = [
         again.line(),
-        f"replay with: {_replay_line(job, report.seed)}",
+        f"replay with: {_replay_command(job, report.seed)}",
         f"versions: {report.versions_line()}",
     ]
     hint = f"For the last requests and faults, add --timeline {TIMELINE_LINES}."
@@ -140,7 +146,9 @@ def _explain(job: Job, report: Report, again: Replay) -> None:
     show_text("\n\n".join(filter(None, parts)))
 
 
-def _shrink(job: Job, report: Report, seconds: float | None, write_to: str | None) -> None:
+def _shrink_faults(
+    job: Job, report: Report, seconds: float | None, write_to: str | None
+) -> None:
     """Show the few faults that a violation needs, or how to find them."""
     if seconds is None:
         if report.faults:
@@ -152,7 +160,7 @@ def _shrink(job: Job, report: Report, seconds: float | None, write_to: str | Non
     show_text(f"\n{shrunk_trial(job, report, seconds=seconds, write_to=write_to)}\n")
 
 
-def _draw(job: Job, seed: int, file: str) -> None:
+def _write_picture(job: Job, seed: int, file: str) -> None:
     from minikafka.sim.picture.drawn_seed import draw_seed
 
     try:
@@ -163,7 +171,7 @@ def _draw(job: Job, seed: int, file: str) -> None:
 
 
 @contextmanager
-def failures_of_runs(command: str) -> Iterator[None]:
+def translate_simulation_errors(command: str) -> Iterator[None]:
     """Require the client of simulations, and turn errors of workers into those of a command."""
     if find_spec(CLIENTS) is None:
         message = f"{CLIENTS} is not installed; {install_advice('sim')}"

@@ -26,7 +26,7 @@ def check_click_version() -> None:
     Raises:
         CommandFailed: this pair misreads valid options. Other pairs only miss some mistakes.
     """
-    release = _release(typer.__version__)
+    release = _parse_major_minor(typer.__version__)
     if release >= (0, 18):
         return
     from importlib.metadata import version
@@ -36,13 +36,13 @@ def check_click_version() -> None:
         f"typer {typer.__version__} does not support click {click}; "
         'install "typer>=0.18" or "click<8.2"'
     )
-    if release < (0, 16) and _release(click) >= (8, 2):
+    if release < (0, 16) and _parse_major_minor(click) >= (8, 2):
         raise CommandFailed("minikafka", problem)
-    if _release(click) >= (8, 3):
+    if _parse_major_minor(click) >= (8, 3):
         show_note(f"minikafka: {problem}")
 
 
-def _release(version: str) -> tuple[int, ...]:
+def _parse_major_minor(version: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", version)[:2]))
 
 
@@ -63,20 +63,22 @@ def with_options_of(
         common = inspect.signature(shared, eval_str=True).parameters
         _, *own = inspect.signature(command, eval_str=True).parameters.values()
 
-        def combined(**values: Any) -> int:
+        def call_with_shared_options(**values: Any) -> int:
             return command(shared(**{name: values.pop(name) for name in common}), **values)
 
         parameters = [*own, *common.values()]
-        combined.__name__ = command.__name__
-        combined.__doc__ = command.__doc__
-        combined.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
-        combined.__annotations__ = {each.name: each.annotation for each in parameters}
-        return combined
+        call_with_shared_options.__name__ = command.__name__
+        call_with_shared_options.__doc__ = command.__doc__
+        call_with_shared_options.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
+        call_with_shared_options.__annotations__ = {
+            parameter.name: parameter.annotation for parameter in parameters
+        }
+        return call_with_shared_options
 
     return decorate
 
 
-def typed_command(command: Any, arguments: Sequence[str]) -> str:
+def find_command_path(command: Any, arguments: Sequence[str]) -> str:
     """Return the name of the command in a command line, which some errors of typer lack."""
     words = ["minikafka"]
     for word in arguments:
@@ -94,5 +96,6 @@ class CheckCommand(TyperCommand):
         """Read the arguments before `--`."""
         if "--" in args:
             end = args.index("--")
-            ctx.obj, args = args[end + 1 :], args[:end]
+            ctx.obj = args[end + 1 :]
+            args = args[:end]
         return super().parse_args(ctx, args)

@@ -21,8 +21,8 @@ from minikafka.cli.failures import CommandFailed, UsageFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
 from minikafka.cli.running import (
-    collect_after_restart,
-    collect_rarely,
+    collect_garbage_after_restart,
+    reduce_garbage_collection,
     run_until_signal,
     run_while,
 )
@@ -53,7 +53,7 @@ HTTP_PORT = 8080
 REGISTRY_PORT = 8081
 
 # Versions that current clients send, by API; Produce and Fetch need no schemas.
-_FIRST_ASKED: Mapping[ApiKey, Sequence[int]] = {
+_PRELOADED_VERSIONS: Mapping[ApiKey, Sequence[int]] = {
     ApiKey.API_VERSIONS: (3, 4, 0),
     ApiKey.METADATA: (13, 12, 5, 8, 10),
     ApiKey.LIST_OFFSETS: (7, 10, 3, 2),
@@ -68,7 +68,7 @@ _FIRST_ASKED: Mapping[ApiKey, Sequence[int]] = {
 }
 
 
-_OF_ONE_PROCESS = ("log.dir", "log.dirs", "metadata.log.dir")
+_LOG_DIR_CONFIGS = ("log.dir", "log.dirs", "metadata.log.dir")
 """Settings of a node with files; `up` has `--data` instead."""
 
 
@@ -93,15 +93,15 @@ def up(options: UpOptions) -> int:
     if options.in_container:
         from minikafka.cli.container import container_up
 
-        return container_up(options, _in_foreground)
-    return _in_foreground(options)
+        return container_up(options, _run_in_foreground)
+    return _run_in_foreground(options)
 
 
-def _in_foreground(options: UpOptions) -> int:
-    return run_until_signal(serving(options, _announce))
+def _run_in_foreground(options: UpOptions) -> int:
+    return run_until_signal(serve_cluster(options, _print_addresses_and_wait))
 
 
-def serving(
+def serve_cluster(
     options: UpOptions, work: _Work, *, has_client: bool = False
 ) -> Coroutine[None, None, int]:
     """Check the options; return a coroutine that runs the cluster until `work` has ended.
@@ -116,10 +116,10 @@ def serving(
     try:
         specs = [parse_topic(text) for text in options.topics]
         _check_hosts(options)
-        image, config = _settings(options, has_client=has_client)
-        cluster = _cluster(options, config, image)
-        server = _http_server(cluster, options)
-        specs += _topics_of(image, specs, len(cluster.brokers)) if image else []
+        image, config = _load_settings(options, has_client=has_client)
+        cluster = _build_cluster(options, config, image)
+        server = _build_http_server(cluster, options)
+        specs += _topics_from_environment(image, specs, len(cluster.brokers)) if image else []
         given = None
         if options.input:
             from minikafka.cli.up_input import read_input
@@ -146,15 +146,17 @@ def serving(
             if server is not None:
                 stack.push_async_callback(server.close)
             if image and not options.in_container:
-                from minikafka.cli.without_docker import published_ports
+                from minikafka.cli.without_docker import forward_advertised_ports
 
-                await stack.enter_async_context(published_ports(cluster, options.command))
+                await stack.enter_async_context(
+                    forward_advertised_ports(cluster, options.command)
+                )
             await _serve(cluster, server, options, work)
         return 0
 
     if options.exit_with is None:
         return serve()
-    return run_while(_is_process_alive(options.exit_with), serve())
+    return run_while(_make_process_liveness_check(options.exit_with), serve())
 
 
 def _check_hosts(options: UpOptions) -> None:
@@ -168,7 +170,7 @@ def _check_hosts(options: UpOptions) -> None:
         check_host(option, host)
 
 
-def _is_process_alive(process_id: int) -> Callable[[], bool]:
+def _make_process_liveness_check(process_id: int) -> Callable[[], bool]:
     """Return a predicate that is not deceived by a later process with the same id."""
     import psutil
 
@@ -181,19 +183,19 @@ def _is_process_alive(process_id: int) -> Callable[[], bool]:
         raise UsageFailed("minikafka up", message) from error
 
 
-def _topics_of(
+def _topics_from_environment(
     image: ImageSettings, given: Sequence[TopicSpec], brokers: int
 ) -> list[TopicSpec]:
     """Return the topics of `KAFKA_CREATE_TOPICS` that no `--topic` replaces."""
-    found = [parse_topic(each, "KAFKA_CREATE_TOPICS") for each in image.topics]
+    specs = [parse_topic(text, "KAFKA_CREATE_TOPICS") for text in image.topics]
     return [
         replace(spec, replication_factor=min(spec.replication_factor or brokers, brokers))
-        for name, spec in {each.name: each for each in found}.items()
-        if all(name != each.name for each in given)
+        for name, spec in {topic.name: topic for topic in specs}.items()
+        if all(name != topic.name for topic in given)
     ]
 
 
-def _cluster(
+def _build_cluster(
     options: UpOptions, config: Mapping[str, str], image: ImageSettings | None
 ) -> AsyncCluster:
     listens = "listeners" in config
@@ -205,7 +207,7 @@ def _cluster(
         registry = REGISTRY_PORT
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", ConfigWarning)
-        # `_settings` has listed the unknown configs.
+        # `_load_settings` has listed the unknown configs.
         warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
         cluster = AsyncCluster(
             options.brokers or _broker_count(options, image),
@@ -229,9 +231,9 @@ def _cluster(
             transport=cast("Transport", options.transport),
         )
     registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
-    registry_of(cluster).listen = partial(_listen, options)
-    for each in caught:
-        show_note(f"{options.command}: {printable(str(each.message))}")
+    registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
+    for warning in caught:
+        show_note(f"{options.command}: {printable(str(warning.message))}")
     if image and image.cluster_id:
         brokers_of(cluster).cluster_id = image.cluster_id
     return cluster
@@ -256,7 +258,7 @@ def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
     )
 
 
-def _settings(
+def _load_settings(
     options: UpOptions, *, has_client: bool
 ) -> tuple[ImageSettings | None, dict[str, str]]:
     """Return the settings of `--from-env`, and all configs; list those without effect."""
@@ -265,9 +267,13 @@ def _settings(
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not unused_configs(typed):
         return None, typed
-    from minikafka.cli.broker_settings import broker_properties, note_without_effect, read_image
+    from minikafka.cli.broker_settings import (
+        broker_properties,
+        read_container_settings,
+        warn_about_unused_settings,
+    )
 
-    image = read_image(options.command) if options.from_env else None
+    image = read_container_settings(options.command) if options.from_env else None
     config = broker_properties(
         options.properties,
         typed,
@@ -276,16 +282,16 @@ def _settings(
         variables=image.config if image else None,
     )
     if image and not options.in_container:
-        from minikafka.cli.without_docker import on_this_machine
+        from minikafka.cli.without_docker import rewrite_listeners_for_localhost
 
         brokers = options.brokers or _broker_count(options, image)
-        on_this_machine(config, options, has_client=has_client, brokers=brokers)
+        rewrite_listeners_for_localhost(config, options, has_client=has_client, brokers=brokers)
     ignored = [
         name
-        for name in _OF_ONE_PROCESS
+        for name in _LOG_DIR_CONFIGS
         if name not in typed and config.get(name, options.data) != options.data
     ]
-    note_without_effect(
+    warn_about_unused_settings(
         options.command, config, [*ignored, *(image.without_effect if image else ())]
     )
     return image, config
@@ -295,12 +301,12 @@ async def _serve(
     cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, work: _Work
 ) -> None:
     if server is not None:
-        await _listen(options, server)
-    collect_rarely()
-    cluster.on_fault.append(collect_after_restart)
+        await _listen_with_port_fallback(options, server)
+    reduce_garbage_collection()
+    cluster.on_fault.append(collect_garbage_after_restart)
     has_registry = options.schema_registry or options.schema_registry_port is not None
     registry_url = cluster.schema_registry_url if has_registry else None
-    loading = asyncio.create_task(_preload(server))
+    loading = asyncio.create_task(_preload_request_handlers(server))
     try:
         await work(
             StartedCluster(cluster, None if server is None else server.url, registry_url)
@@ -309,14 +315,14 @@ async def _serve(
         await cancel_and_wait(loading)
 
 
-async def _announce(started: StartedCluster) -> None:
+async def _print_addresses_and_wait(started: StartedCluster) -> None:
     """Print the addresses, and wait until the task is cancelled or the data is deleted."""
     # One write: a reader of the first line can also read the others at once.
     sys.stdout.write(address_lines(started))
     sys.stdout.flush()
     if started.http_url is not None and sys.stderr.isatty():
         sys.stderr.write(f"The console is at {started.http_url}/\n")
-    await until_data_is_deleted(started.cluster)
+    await wait_until_data_is_deleted(started.cluster)
 
 
 def address_lines(started: StartedCluster) -> str:
@@ -326,15 +332,15 @@ def address_lines(started: StartedCluster) -> str:
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
     if len(cluster.listeners) > 1 or security_of(cluster).is_secured:
-        from minikafka.cli.broker_settings import access_lines
+        from minikafka.cli.broker_settings import format_client_access
 
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
-        lines += access_lines("minikafka up", security_of(cluster).access())
+        lines += format_client_access("minikafka up", security_of(cluster).access())
     return lines
 
 
-async def until_data_is_deleted(cluster: AsyncCluster) -> None:
+async def wait_until_data_is_deleted(cluster: AsyncCluster) -> None:
     """Wait until the task is cancelled; raise `CommandFailed` if the data folder disappears."""
     files = brokers_of(cluster).files
     await (asyncio.Event() if files is None else files.deleted).wait()
@@ -352,13 +358,14 @@ async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | Non
         ) from error
     except OSError as error:
         raise CommandFailed(
-            options.command, _listen_failure(error, options, listeners, len(cluster.brokers))
+            options.command,
+            _describe_listen_error(error, options, listeners, len(cluster.brokers)),
         ) from error
     except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
 
 
-def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
+def _build_http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None:
     text = str(HTTP_PORT) if options.http_port is None else options.http_port.strip().lower()
     if text == "off":
         return None
@@ -376,7 +383,9 @@ def _http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer | None
     )
 
 
-async def _listen(options: UpOptions, server: HttpServer | SchemaRegistryServer) -> None:
+async def _listen_with_port_fallback(
+    options: UpOptions, server: HttpServer | SchemaRegistryServer
+) -> None:
     """Start the HTTP API or the registry; if its default port is in use, take a free one."""
     what, option, host, given, default = (
         ("the HTTP API", "--http-port", options.http_host, options.http_port, HTTP_PORT)
@@ -403,14 +412,14 @@ async def _listen(options: UpOptions, server: HttpServer | SchemaRegistryServer)
         raise CommandFailed(options.command, message) from error
 
 
-async def _preload(server: HttpServer | None) -> None:
+async def _preload_request_handlers(server: HttpServer | None) -> None:
     """Load the handlers and schemas of the first requests; let other tasks run in between."""
     # Without free file descriptors, modules are loaded when a client needs them.
     with contextlib.suppress(OSError):
-        for key in (ApiKey.PRODUCE, *_FIRST_ASKED):
+        for key in (ApiKey.PRODUCE, *_PRELOADED_VERSIONS):
             REGISTERED[key]
             await asyncio.sleep(0)
-        for key, versions in _FIRST_ASKED.items():
+        for key, versions in _PRELOADED_VERSIONS.items():
             for version in versions:
                 preload([(key, version)])
                 await asyncio.sleep(0)
@@ -418,7 +427,7 @@ async def _preload(server: HttpServer | None) -> None:
             await server.preload()
 
 
-def _listen_failure(
+def _describe_listen_error(
     error: OSError, options: UpOptions, listeners: str | None, brokers: int
 ) -> str:
     host = options.host or HOST

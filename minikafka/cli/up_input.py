@@ -27,9 +27,9 @@ class StartInput(Struct, frozen=True):
     sources: Sequence[InputSource]
     topics: Sequence[TopicSpec]
 
-    def has_times(self, topic: str) -> bool:
+    def has_timestamps(self, topic: str) -> bool:
         """Return True if a record of the topic has its own time, so that retention may delete it."""
-        return any(line.timestamp_ms >= 0 for line in _consumed(self.sources, topic))
+        return any(line.timestamp_ms >= 0 for line in _dumped_records(self.sources, topic))
 
 
 def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int) -> StartInput:
@@ -43,17 +43,18 @@ def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int
         ValueError: a file cannot be read, or an option has no topic.
     """
     sources = [source for text in texts for source in read_sources(text, {})]
-    if any(each.topic is None for each in sources) and len(specs) != 1:
+    if any(source.topic is None for source in sources) and len(specs) != 1:
         raise ValueError("--input needs its topic: write TOPIC=@FILE or TOPIC=TEMPLATE")
-    sources = [replace(each, topic=each.topic or specs[0].name) for each in sources]
+    sources = [replace(source, topic=source.topic or specs[0].name) for source in sources]
     topics = {spec.name: spec for spec in specs}
-    for name in (str(each.topic) for each in sources):
-        needed = [line.partition + 1 for line in _consumed(sources, name)]
+    for name in (str(source.topic) for source in sources):
+        needed = [line.partition + 1 for line in _dumped_records(sources, name)]
         topics.setdefault(name, TopicSpec(name, max([partitions, *needed]), None))
     return StartInput(sources, list(topics.values()))
 
 
-def _consumed(sources: Sequence[InputSource], topic: str) -> Iterator[InputRecord]:
+def _dumped_records(sources: Sequence[InputSource], topic: str) -> Iterator[InputRecord]:
+    """Yield a topic's input lines that are whole records instead of plain values."""
     for source in sources:
         if source.topic == topic:
             yield from (line for line in source.lines if isinstance(line, InputRecord))
@@ -74,21 +75,31 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
     )
     maker = RecordMaker({topic: partitions})
     if source.template is None:
-        made = [maker.of_line(topic, line) for line in source.lines]
+        records = [maker.of_line(topic, line) for line in source.lines]
     else:
-        made = [maker.of_template(topic, source.template) for _ in range(RECORDS)]
+        records = [maker.of_template(topic, source.template) for _ in range(RECORDS)]
     batches: dict[int, list[Record]] = {}
     sizes: dict[int, int] = {}
-    for each in made:
-        parts = [each.key, each.value, *(part for header in each.headers for part in header)]
+    for record in records:
+        parts = [
+            record.key,
+            record.value,
+            *(part for header in record.headers for part in header),
+        ]
         size = _RECORD_BYTES + sum(len(part or b"") for part in parts)
-        if each.partition in sizes and sizes[each.partition] + size > room:
-            await client.produce(topic, each.partition, batches.pop(each.partition))
-            del sizes[each.partition]
-        sizes[each.partition] = sizes.get(each.partition, 0) + size
-        batches.setdefault(each.partition, []).append(
+        if record.partition in sizes and sizes[record.partition] + size > room:
+            await client.produce(topic, record.partition, batches.pop(record.partition))
+            del sizes[record.partition]
+        sizes[record.partition] = sizes.get(record.partition, 0) + size
+        batches.setdefault(record.partition, []).append(
             Record(
-                topic, each.partition, -1, each.timestamp_ms, each.key, each.value, each.headers
+                topic,
+                record.partition,
+                -1,
+                record.timestamp_ms,
+                record.key,
+                record.value,
+                record.headers,
             )
         )
     for partition, batch in batches.items():

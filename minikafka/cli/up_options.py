@@ -108,14 +108,14 @@ class BrokerArguments(Struct, frozen=True):
     from_env: bool = False
 
 
-def spellings(field: str) -> tuple[str, ...]:
+def flags_for_field(field: str) -> tuple[str, ...]:
     """Return the options that set a field."""
     return _SPELLINGS.get(field, ("--" + field.replace("_", "-"),))
 
 
-def read_plain_options(arguments: Sequence[str]) -> UpOptions | None:
+def fast_parse_up_options(arguments: Sequence[str]) -> UpOptions | None:
     """Return the options after `minikafka up`, or None if typer must read them."""
-    values = plain_values(UpOptions, arguments)
+    values = fast_parse_options(UpOptions, arguments)
     if values is None:
         return None
     options = UpOptions(**values)
@@ -123,7 +123,7 @@ def read_plain_options(arguments: Sequence[str]) -> UpOptions | None:
     return options if options.brokers != 0 and highest <= 65_535 else None
 
 
-def plain_values(kind: type[Struct], arguments: Sequence[str]) -> dict[str, Any] | None:
+def fast_parse_options(kind: type[Struct], arguments: Sequence[str]) -> dict[str, Any] | None:
     """Return the given fields of `kind` by name, or None if typer must read them.
 
     The annotation of a field says whether its option is a flag, a number, a text or repeatable.
@@ -134,7 +134,7 @@ def plain_values(kind: type[Struct], arguments: Sequence[str]) -> dict[str, Any]
     fields = {
         option: (name, annotation.removesuffix(" | None"))
         for name, annotation in kind.__annotations__.items()
-        for option in spellings(name)
+        for option in flags_for_field(name)
     }
     values: dict[str, Any] = {}
     rest = iter(arguments)

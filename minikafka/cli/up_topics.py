@@ -30,49 +30,51 @@ async def create_topics(
     stored = set() if files is None else set(image_of(cluster).topics)
     for spec in specs if given is None else given.topics:
         name = spec.name
-        sources = [each for each in given.sources if each.topic == name] if given else []
-        with _failure(command, f"create topic {name!r}"):
+        sources = [source for source in given.sources if source.topic == name] if given else []
+        with _translate_kafka_error(command, f"create topic {name!r}"):
             begun = files.stored.unfinished_inputs.get(name) if files else None
             # After a run in between, the topic may have records of the user.
             if name in stored and sources and files and begun == files.stored.runs - 1:
                 await cluster.delete_topic(name)
             elif name in stored:
-                if spec in specs and (differs := _differences(cluster, spec)):
+                if spec in specs and (differs := _describe_topic_differences(cluster, spec)):
                     note = f"--topic does not change the stored topic {name!r}, which has {differs}"
                     note += "; delete the topic to create it again"
                     show_note(printable(f"{command}: {note}"))
-                if sources and (has := _earlier_records(cluster, name, begun is not None)):
+                if sources and (
+                    has := _describe_earlier_records(cluster, name, begun is not None)
+                ):
                     fix = "delete the topic to fill it again"
                     show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
                     continue
             exists = name in image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
-                keeps = {"retention.ms": "-1"} if given and given.has_times(name) else {}
+                keeps = {"retention.ms": "-1"} if given and given.has_timestamps(name) else {}
                 await cluster.create_topic(
                     name,
                     partitions=spec.partitions,
                     replication_factor=spec.replication_factor,
                     config=keeps | spec.config,
                 )
-        with _failure(command, f"write the --input of topic {name!r}"):
+        with _translate_kafka_error(command, f"write the --input of topic {name!r}"):
             for source in sources:
                 from minikafka.cli.up_input import write_input
 
-                _note_input(cluster, name, is_unfinished=True)
+                _save_input_progress(cluster, name, is_unfinished=True)
                 await write_input(cluster, source)
         if sources:
-            _note_input(cluster, name, is_unfinished=False)
+            _save_input_progress(cluster, name, is_unfinished=False)
 
 
 @contextmanager
-def _failure(command: str, what: str) -> Iterator[None]:
+def _translate_kafka_error(command: str, what: str) -> Iterator[None]:
     try:
         yield
     except KafkaError as error:
         raise CommandFailed(command, f"cannot {what}: {error}") from error
 
 
-def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> None:
+def _save_input_progress(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> None:
     """Let the next start fill a topic again if this one ends before the input is complete."""
     files = brokers_of(cluster).files
     if files is not None:
@@ -82,7 +84,7 @@ def _note_input(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> No
         files.save()
 
 
-def _earlier_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> str:
+def _describe_earlier_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> str:
     """Describe the records that a topic has had; "" if it never had one."""
     logs = [
         partition.log
@@ -97,7 +99,7 @@ def _earlier_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> 
     return "has a part of an earlier input" if is_unfinished else "has had records"
 
 
-def _differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
+def _describe_topic_differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
     """Return the settings in which an existing topic differs from `--topic`."""
     from minikafka.cluster.stored_notes import topic_differences
 

@@ -35,7 +35,7 @@ def is_this_machine(host: str) -> bool:
     return True
 
 
-def on_this_machine(
+def rewrite_listeners_for_localhost(
     config: dict[str, str], options: UpOptions, *, has_client: bool, brokers: int = 1
 ) -> None:
     """Change the listeners in a cluster's config to those that can be bound here.
@@ -52,16 +52,16 @@ def on_this_machine(
             bound = published = min(bound, published)
         config["listeners"] = f"PLAINTEXT://{_LOOPBACK}:{bound}"
         config["advertised.listeners"] = f"PLAINTEXT://{_LOOPBACK}:{published}"
-    if "listeners" not in config or any("listeners=" in each for each in options.config):
+    if "listeners" not in config or any("listeners=" in setting for setting in options.config):
         return
     try:
         listeners = client_listeners(config, options.advertised_host)
     except ConfigError:
         return  # the cluster reports it, unless a config provider completes the config
-    for each in listeners:
-        if each.host not in EVERY_INTERFACE and not is_this_machine(each.host):
-            _replace_host(config, "listeners", each.host)
-    shown = [each.advertised_host for each in listeners if each.is_advertised]
+    for listener in listeners:
+        if listener.host not in EVERY_INTERFACE and not is_this_machine(listener.host):
+            _replace_host(config, "listeners", listener.host)
+    shown = [listener.advertised_host for listener in listeners if listener.is_advertised]
     if (
         shown
         and not options.advertised_host
@@ -90,35 +90,41 @@ def replicas_needed(config: Mapping[str, str]) -> int:
 
 
 @asynccontextmanager
-async def published_ports(cluster: AsyncCluster, command: str) -> AsyncIterator[None]:
+async def forward_advertised_ports(cluster: AsyncCluster, command: str) -> AsyncIterator[None]:
     """Lead each advertised port of this machine to its listener, if that has another port.
 
     Raises:
         CommandFailed: another listener of the cluster has such a port.
     """
 
-    def server(broker: int, index: int) -> Server | None:
+    def find_accepting_server(broker: int, index: int) -> Server | None:
         node = brokers_of(cluster).nodes.get(broker)
-        found = node.client_servers[index] if node else None
-        return found if found and found.is_accepting else None
+        client_server = node.client_servers[index] if node else None
+        return client_server if client_server and client_server.is_accepting else None
 
     listeners = brokers_of(cluster).bound_listeners
-    bound = {each.port for own in listeners.values() for each in own}
+    bound = {listener.port for own in listeners.values() for listener in own}
     async with AsyncExitStack() as stack:
         for broker, own in sorted(listeners.items()):
-            for index, each in enumerate(own):
-                host = each.advertised.host
-                port = each.advertised.port
-                if not each.is_advertised or port == each.port or not is_this_machine(host):
+            for index, listener in enumerate(own):
+                host = listener.advertised.host
+                port = listener.advertised.port
+                if (
+                    not listener.is_advertised
+                    or port == listener.port
+                    or not is_this_machine(host)
+                ):
                     continue
-                problem = f"the listener {each.name} advertises port {port}, which"
+                problem = f"the listener {listener.name} advertises port {port}, which"
                 if port in bound:
                     fix = f"--port {port} replaces the listeners with one"
                     raise CommandFailed(command, f"{problem} another listener has; {fix}")
                 try:
-                    published = BalancedPort(host, partial(server, broker, index), port)
+                    published = BalancedPort(
+                        host, partial(find_accepting_server, broker, index), port
+                    )
                 except OSError:
-                    fix = f"unless that is a proxy for port {each.port}, add --port 0"
+                    fix = f"unless that is a proxy for port {listener.port}, add --port 0"
                     show_warnings(command, [f"{problem} another program has; {fix}"])
                 else:
                     stack.push_async_callback(published.close)

@@ -131,8 +131,8 @@ class _Rewriter:
             ),
             *sorted(
                 (element for element in rewritten if _sort_key(element) is not None),
-                key=_sort_key,
-            ),  # type: ignore[arg-type]
+                key=_sort_key,  # type: ignore[arg-type]
+            ),
             *(
                 ast.Extension(name, self.normalize_elements(fields, scope))
                 for name, fields in extended.items()

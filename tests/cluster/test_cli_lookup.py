@@ -109,7 +109,7 @@ def test_wait_repeats_its_request_until_the_cluster_has_started(
             stack.enter_context(HttpServer(default, port=port))
             yield 1
 
-        monkeypatch.setattr(running_cluster, "polls", start_after_the_first_poll)
+        monkeypatch.setattr(running_cluster, "poll_until_timeout", start_after_the_first_poll)
         assert main([*command, "--timeout", "60"]) == 0
 
 

@@ -249,7 +249,7 @@ async def test_waiting_request_ends_with_its_connection() -> None:
         await api.cluster.create_topic("orders")
         _, writer = await asyncio.open_connection("127.0.0.1", api.server.port)
         writer.write(request(f"GET {RECORDS}?offset=0&max_wait_ms=60000 HTTP/1.1"))
-        server = api.server._serving()
+        server = api.server._ensure_connection_factory()
         await api.cluster.wait_until(lambda: bool(server._reading))
         writer.close()
         await writer.wait_closed()

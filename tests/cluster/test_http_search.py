@@ -116,14 +116,14 @@ async def test_text_is_found_as_the_console_shows_it(text: str, offsets: list[in
 async def test_search_that_exceeds_its_time_slice_can_be_continued(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    size, stalls = record_search._size, [record_search.SLICE_SECONDS]
+    size, stalls = record_search._record_size, [record_search.SLICE_SECONDS]
 
     def size_after_stall(record: Any) -> int:
         if stalls:
             time.sleep(stalls.pop())
         return size(record)
 
-    monkeypatch.setattr(record_search, "_size", size_after_stall)
+    monkeypatch.setattr(record_search, "_record_size", size_after_stall)
     async with serving() as api:
         await api.cluster.create_topic("orders")
         await api.cluster.produce("orders", ["wanted", *["a"] * 2_500])
@@ -219,7 +219,7 @@ async def test_brokers_run_while_one_large_batch_is_searched(
         monkeypatch.setattr(
             record_parser, "_decode_record", counting(record_parser._decode_record)
         )
-        monkeypatch.setattr(record_search, "_size", counting(record_search._size))
+        monkeypatch.setattr(record_search, "_record_size", counting(record_search._record_size))
         search = asyncio.create_task(searched(api, text="b"))
         while not search.done():
             await asyncio.sleep(0)

@@ -17,11 +17,11 @@ from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS
 from minikafka.faults import cluster_faults
 
 KINDS = {kind.name: kind for kind in (*cluster_faults(), *CLUSTER_CALLS, *WAIT_CALLS)}
-_announce = up._announce
+_print_addresses_and_wait = up._print_addresses_and_wait
 
 
 async def _call_methods(started: up.StartedCluster) -> None:
-    announced = asyncio.create_task(_announce(started))
+    announced = asyncio.create_task(_print_addresses_and_wait(started))
     while line := await asyncio.to_thread(sys.stdin.readline):
         (name, arguments), failure = json.loads(line), None
         try:
@@ -35,5 +35,5 @@ async def _call_methods(started: up.StartedCluster) -> None:
 
 
 if __name__ == "__main__":
-    up._announce = _call_methods
+    up._print_addresses_and_wait = _call_methods
     sys.exit(main())

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.broker_settings import (
-    note_without_effect,
+    format_security_properties,
     read_properties,
-    security_lines,
+    warn_about_unused_settings,
 )
 from minikafka.core.base.properties import parse_properties
 
@@ -46,7 +46,7 @@ def test_one_line_lists_all_settings_without_effect(capsys: pytest.CaptureFixtur
         "log.retention.hour": "1",
         "zookeeper.connect": "localhost:2181",
     }
-    note_without_effect("minikafka up", config, ["log.dirs"])
+    warn_about_unused_settings("minikafka up", config, ["log.dirs"])
     assert capsys.readouterr().err == (
         "minikafka up: these settings have no effect: log.dirs, "
         "num.io.threads, listener.name.inside.ssl.provider, "
@@ -55,13 +55,15 @@ def test_one_line_lists_all_settings_without_effect(capsys: pytest.CaptureFixtur
 
 
 def test_no_line_if_all_settings_have_an_effect(capsys: pytest.CaptureFixture[str]) -> None:
-    note_without_effect("minikafka up", {"num.partitions": "3", "listeners": "PLAINTEXT://:1"})
+    warn_about_unused_settings(
+        "minikafka up", {"num.partitions": "3", "listeners": "PLAINTEXT://:1"}
+    )
     assert capsys.readouterr().err == ""
 
 
 def test_non_ascii_password_is_escaped_for_java_properties() -> None:
     """Java takes a file for Latin-1, so other characters need a code."""
     settings = {"bootstrap.servers": "a:1", "sasl.jaas.config": r'password="a\\ü€😀";'}
-    lines = security_lines(settings)
+    lines = format_security_properties(settings)
     assert lines == 'sasl.jaas.config=password="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
     assert parse_properties(lines.encode()) == {"sasl.jaas.config": r'password="a\\ü€😀";'}

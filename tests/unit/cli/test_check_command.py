@@ -152,13 +152,13 @@ def test_interrupted_check_shows_its_runs_and_never_passes(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """The exit code names the signal, and the JUnit file has an error."""
-    in_order = application_check._in_order
+    in_order = application_check._in_seed_order
 
     def until_the_signal(seeds: Iterable[int], reports: Iterable[Any]) -> Iterator[Any]:
         yield from in_order([0, 1], reports)
         signal.raise_signal(signal.SIGINT)
 
-    monkeypatch.setattr(application_check, "_in_order", until_the_signal)
+    monkeypatch.setattr(application_check, "_in_seed_order", until_the_signal)
     junit = tmp_path / "check.xml"
     assert main(["check", application, "--topic", "orders", "--junit", str(junit)]) == 130
     assert f"\nInterrupted after 2 runs: {summary}\n" in capsys.readouterr().out
@@ -171,7 +171,7 @@ def test_log_shows_progress(
     """Runs that end within two seconds of the last line get no line of their own."""
     times = iter([0.0, 1.0, 2.5, 3.0, 9.0])
     monkeypatch.setattr(check_command, "time", SimpleNamespace(monotonic=lambda: next(times)))
-    with check_command._progress(24) as progress:
+    with check_command._show_progress(24) as progress:
         for stage, ended in [("", 1), ("", 1), ("", 1), ("SIGTERM", 0)]:
             progress.advance(stage, ended)
     assert capsys.readouterr().err.splitlines() == [

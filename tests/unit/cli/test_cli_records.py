@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.consume_command import FORMATS
-from minikafka.cli.produce_command import batches, record_of_line
+from minikafka.cli.produce_command import record_of_line, split_into_batches
 from minikafka.cli.stdin_lines import read_chunks, split_lines
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.views.partition_state import Record
@@ -37,12 +37,12 @@ def test_batches_keep_order_and_stay_small() -> None:
     """Batches stay below half a megabyte; a larger record gets its own batch."""
     sizes = [300_000, 300_000, 100_000, 2_000_000, 1]
     records = [Outgoing(None, bytes(size)) for size in sizes]
-    runs = [[len(record.value or b"") for record in run] for run in batches(records)]
+    runs = [[len(record.value or b"") for record in run] for run in split_into_batches(records)]
     assert runs == [[300_000], [300_000, 100_000], [2_000_000], [1]]
 
 
 def test_no_records_make_no_batch() -> None:
-    assert list(batches([])) == []
+    assert list(split_into_batches([])) == []
 
 
 def test_line_cut_by_a_chunk_is_put_together() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka import __version__
 from minikafka.cli import main
-from minikafka.cli.command_line import COMMANDS_BY_JOB, _command
+from minikafka.cli.command_line import COMMANDS_BY_JOB, _build_click_command
 from minikafka.selftest.profiles import PROFILES
 
 BROKER = ("broker", "--node-id", "1", "--voters")
@@ -237,7 +237,7 @@ def test_every_help_fits_80_columns_and_lists_its_options(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    pending = [([], _command())]
+    pending = [([], _build_click_command())]
     while pending:
         words, command = pending.pop()
         pending += [

@@ -6,8 +6,8 @@ import pytest
 
 from minikafka.cli.parsing import (
     TopicSpec,
-    one_of,
     parse_address,
+    parse_choice,
     parse_pairs,
     parse_topic,
     parse_voters,
@@ -47,9 +47,9 @@ def test_pair_without_key_or_separator_is_refused(text: str) -> None:
 
 
 def test_invalid_choice_error_lists_the_choices() -> None:
-    assert one_of("--acks", "all", ("0", "all")) == "all"
+    assert parse_choice("--acks", "all", ("0", "all")) == "all"
     with pytest.raises(ValueError, match="--acks must be one of 0, all, not '2'"):
-        one_of("--acks", "2", ("0", "all"))
+        parse_choice("--acks", "2", ("0", "all"))
 
 
 @pytest.mark.parametrize(

@@ -20,18 +20,18 @@ async def test_schema_preloading_yields_to_the_loop_after_each_schema(
     """Each costs some milliseconds, and requests may come in between."""
     steps: list[object] = []
     monkeypatch.setattr(up, "preload", steps.extend)
-    loading = asyncio.ensure_future(up._preload(None))
+    loading = asyncio.ensure_future(up._preload_request_handlers(None))
     while not loading.done():
         await asyncio.sleep(0)
         steps.append("turn")
     loaded = [step for step in steps if step != "turn"]
-    assert loaded == [(key, each) for key, of in up._FIRST_ASKED.items() for each in of]
+    assert loaded == [(key, each) for key, of in up._PRELOADED_VERSIONS.items() for each in of]
     assert all("turn" in pair for pair in pairwise(steps))
 
 
 def test_only_served_versions_are_loaded_ahead() -> None:
     """A version that is not served has no schema here; Produce and Fetch have codecs."""
-    for key, versions in up._FIRST_ASKED.items():
+    for key, versions in up._PRELOADED_VERSIONS.items():
         assert key not in (ApiKey.PRODUCE, ApiKey.FETCH)
         served = SERVED[key]
         assert all(served.min <= version <= served.max for version in versions)
@@ -50,7 +50,7 @@ def test_only_served_versions_are_loaded_ahead() -> None:
 )
 def test_consumer_group_schemas_are_preloaded(key: ApiKey) -> None:
     """These are the requests of a consumer until it commits its first record."""
-    assert up._FIRST_ASKED.get(key)
+    assert up._PRELOADED_VERSIONS.get(key)
 
 
 @pytest.mark.parametrize(
@@ -68,7 +68,7 @@ def test_an_option_without_effect_is_named(
 ) -> None:
     """As one in a file, and as `minikafka broker` does."""
     with warnings.catch_warnings():
-        _, configs = up._settings(UpOptions(config=(config,)), has_client=False)
+        _, configs = up._load_settings(UpOptions(config=(config,)), has_client=False)
     assert configs == dict([config.split("=")])
     assert capsys.readouterr().err == complaint
 
@@ -76,6 +76,6 @@ def test_an_option_without_effect_is_named(
 def test_http_api_allows_the_hosts_of_the_options() -> None:
     """The name of a container or a proxy, besides the advertised one."""
     options = UpOptions(advertised_host="kafka.test", http_allowed_hosts=("kafka", "proxy"))
-    server = up._http_server(AsyncCluster(1), options)
+    server = up._build_http_server(AsyncCluster(1), options)
     assert server is not None
     assert server._hosts == ("kafka.test", "kafka", "proxy")

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.cli import command_line
 from minikafka.cli import up as up_module
-from minikafka.cli.up_options import UpOptions, read_plain_options
+from minikafka.cli.up_options import UpOptions, fast_parse_up_options
 
 LINES = [
     [],
@@ -30,7 +30,7 @@ def test_fast_parser_agrees_with_typer(
     seen: list[UpOptions] = []
     monkeypatch.setattr(up_module, "up", lambda options: seen.append(options) or 0)
     command_line.run(["up", *arguments])
-    assert read_plain_options(arguments) == seen[0]
+    assert fast_parse_up_options(arguments) == seen[0]
 
 
 @pytest.mark.parametrize(
@@ -52,4 +52,4 @@ def test_fast_parser_agrees_with_typer(
     ids=" ".join,
 )
 def test_fast_parser_leaves_help_and_errors_to_typer(arguments: list[str]) -> None:
-    assert read_plain_options(arguments) is None
+    assert fast_parse_up_options(arguments) is None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cli import broker_command, command_line
-from minikafka.cli.up_options import BrokerArguments, plain_values
+from minikafka.cli.up_options import BrokerArguments, fast_parse_options
 
 LINES = [
     [],
@@ -25,7 +25,7 @@ def test_fast_parser_agrees_with_typer(
     seen: list[BrokerArguments] = []
     monkeypatch.setattr(broker_command, "broker", lambda options: seen.append(options) or 0)
     command_line.run(["broker", *arguments])
-    values = plain_values(BrokerArguments, arguments)
+    values = fast_parse_options(BrokerArguments, arguments)
     assert values is not None
     assert BrokerArguments(**values) == seen[0]
 
@@ -36,4 +36,4 @@ def test_fast_parser_agrees_with_typer(
     ids=" ".join,
 )
 def test_fast_parser_leaves_help_and_errors_to_typer(arguments: list[str]) -> None:
-    assert plain_values(BrokerArguments, arguments) is None
+    assert fast_parse_options(BrokerArguments, arguments) is None

@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 
 from minikafka.cli.up_options import UpOptions
-from minikafka.cli.without_docker import on_this_machine
+from minikafka.cli.without_docker import rewrite_listeners_for_localhost
 from minikafka.core.base.config_listeners import client_listeners
 
 
 def test_advertised_port_is_a_published_port() -> None:
     """The image wurstmeister/kafka listens on port 9092, whatever it advertises."""
     config = {"advertised.port": "29092"}
-    on_this_machine(config, UpOptions(), has_client=False)
+    rewrite_listeners_for_localhost(config, UpOptions(), has_client=False)
     (listener,) = client_listeners(config)
     assert (listener.host, listener.port) == ("127.0.0.1", 9092)
     assert (listener.advertised.host, listener.advertised.port) == ("127.0.0.1", 29092)
@@ -25,7 +25,7 @@ def test_advertised_port_is_a_published_port() -> None:
 def test_no_broker_advertises_the_port_of_another(port: int) -> None:
     """Three brokers use consecutive ports, and serve both the advertised port and 9092."""
     config = {"advertised.port": str(port)}
-    on_this_machine(config, UpOptions(), has_client=False, brokers=3)
+    rewrite_listeners_for_localhost(config, UpOptions(), has_client=False, brokers=3)
     (listener,) = client_listeners(config)
     bound, advertised = ({*range(n, n + 3)} for n in (listener.port, listener.advertised.port))
     assert bound == advertised or not bound & advertised
@@ -47,5 +47,5 @@ def test_other_listeners_override_the_advertised_port(
     """It stays in the config, so it is listed as a setting without effect."""
     given = {"advertised.port": "29092", **more}
     config = dict(given)
-    on_this_machine(config, UpOptions(**options), has_client=False)
+    rewrite_listeners_for_localhost(config, UpOptions(**options), has_client=False)
     assert config == given
