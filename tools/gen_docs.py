@@ -14,7 +14,7 @@ import json
 import sys
 from pathlib import Path
 
-from minikafka.bench.matrix.page import page
+from minikafka.bench.matrix.page import render_page
 from minikafka.bench.matrix.results import results_from_text
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
@@ -100,7 +100,7 @@ def mutations_document() -> str:
 
 def matrix_document() -> str:
     """Return the whole text of docs/reliability-matrix.md."""
-    return page(
+    return render_page(
         results_from_text((ROOT / "docs" / "reliability-matrix.json").read_text("utf-8"))
     )
 

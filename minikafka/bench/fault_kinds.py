@@ -1,4 +1,4 @@
-"""What `do` can name, the repair of each fault, and the words for brokers."""
+"""The faults that `do` can name, their repairs, and the roles that select brokers."""
 
 from __future__ import annotations
 
@@ -61,19 +61,26 @@ class _LinkByCommand(SetLink, frozen=True):
         pass
 
 
-def _call_kind(name: str) -> type[Fault]:
+def _define_call_fault(name: str) -> type[Fault]:
     method = getattr(AsyncCluster, name)
     types = get_type_hints(method, localns={"ActiveFault": Any})
     fields = [
-        (key, types[key]) if each.default is each.empty else (key, types[key], each.default)
-        for key, each in inspect.signature(method).parameters.items()
+        (key, types[key])
+        if parameter.default is parameter.empty
+        else (key, types[key], parameter.default)
+        for key, parameter in inspect.signature(method).parameters.items()
         if key != "self"
     ]
     values = {"name": name, "repair": None if name == "add_broker" else UNDO}
     return defstruct(name, fields, bases=(ClusterCall,), namespace=values, frozen=True)  # type: ignore[return-value]
 
 
-_KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, SetConfig, *map(_call_kind, _CALLS)]
+_KINDS: list[type[Fault]] = [
+    *cluster_faults(),
+    Reassign,
+    SetConfig,
+    *map(_define_call_fault, _CALLS),
+]
 FAULT_KINDS = {kind.name: kind for kind in _KINDS}
 CLIENT_FAULTS = ("crash", "stop", "restart", "pause", "resume")
 SIDES = ("a", "b")
@@ -103,27 +110,27 @@ class BrokerRole(NamedTuple):
     of: str
 
 
-def broker_role(text: str) -> BrokerRole | None:
+def parse_broker_role(text: str) -> BrokerRole | None:
     """Return the role that a text names, or None.
 
-    >>> broker_role("The  Leader of Orders-0")
+    >>> parse_broker_role("The  Leader of Orders-0")
     BrokerRole(role='leader of', of='Orders-0')
     """
-    found = _ROLE.fullmatch(" ".join(text.split()))
-    return None if found is None else BrokerRole(found[1].lower(), found[2] or "")
+    match = _ROLE.fullmatch(" ".join(text.split()))
+    return None if match is None else BrokerRole(match[1].lower(), match[2] or "")
 
 
-def kind_on(cluster: ClusterPlan, do: str) -> type[Fault]:
+def fault_class_for(cluster: ClusterPlan, do: str) -> type[Fault]:
     """Return the class of a fault on this cluster."""
     is_by_command = cluster.bootstrap_servers is not None
     return _LinkByCommand if is_by_command and do == "set_link" else FAULT_KINDS[do]
 
 
-def is_of_client(step: FaultStep) -> bool:
+def targets_client(step: FaultStep) -> bool:
     """Return True if a step hits the process of a client."""
     return step.do in CLIENT_FAULTS and "client" in step.arguments
 
 
-def repair_of(do: str) -> str | None:
+def repair_action_for(do: str) -> str | None:
     """Return the name of the fault that ends another one; None if it does not last."""
     return FAULT_KINDS[do].repair if do in FAULT_KINDS else None

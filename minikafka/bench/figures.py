@@ -40,10 +40,10 @@ _COMPARISONS = {
 }
 
 
-def bounds_of(expected: float | str) -> list[tuple[str, float]]:
+def parse_bounds(expected: float | str) -> list[tuple[str, float]]:
     """Return the comparisons of a line of `[expect]`; raise ValueError.
 
-    >>> bounds_of(3), bounds_of(">= 1, <2.5")
+    >>> parse_bounds(3), parse_bounds(">= 1, <2.5")
     ([('<=', 3.0)], [('>=', 1.0), ('<', 2.5)])
     """
     form = re.compile(r"\s*(<=|>=|<|>|==|)\s*(-?[0-9.]+(e[+-]?\d+)?|inf)\s*")
@@ -56,26 +56,28 @@ def bounds_of(expected: float | str) -> list[tuple[str, float]]:
 
 def check_figure(path: str, experiment: Experiment) -> None:
     """Raise ValueError if an experiment does not measure a figure."""
-    known = _measured(experiment)
+    known = _measured_figure_paths(experiment)
     if path in known:
         return
-    if path in _measured(experiment, with_commands=True):
+    if path in _measured_figure_paths(experiment, with_commands=True):
         fix = "use a client of Python, or minikafka check for a command"
         raise ValueError(f"no client of this experiment reports {path}: {fix}")
     raise ValueError(f"there is no figure {path!r}{did_you_mean(path, known)}")
 
 
-def _owner(row: ExperimentRow, path: str) -> tuple[Any, str]:
+def _resolve_figure_path(row: ExperimentRow, path: str) -> tuple[Any, str]:
     """Return the row, group or producer that has a figure, and the rest of its path."""
-    owners: dict[str, Any] = {f"groups.{name}.": each for name, each in row.groups.items()}
-    owners |= {f"producers.{name}.": each for name, each in row.producers.items()}
-    prefix = max((each for each in owners if path.startswith(each)), key=len, default="")
+    owners: dict[str, Any] = {
+        f"groups.{name}.": figures for name, figures in row.groups.items()
+    }
+    owners |= {f"producers.{name}.": figures for name, figures in row.producers.items()}
+    prefix = max((prefix for prefix in owners if path.startswith(prefix)), key=len, default="")
     return owners.get(prefix, row), path.removeprefix(prefix)
 
 
 def figure_of(row: ExperimentRow, path: str) -> float | None:
     """Return a figure, for example `latency_ms.p99` or `groups.billing.lag`."""
-    owner, rest = _owner(row, path)
+    owner, rest = _resolve_figure_path(row, path)
     return operator.attrgetter(rest)(owner)  # type: ignore[no-any-return]
 
 
@@ -96,7 +98,7 @@ def figure_columns(experiment: Experiment) -> dict[str, str]:
     """Return the paths of the table's figures, by their titles."""
     if experiment.figures:
         return experiment.figures
-    known = _measured(experiment)
+    known = _measured_figure_paths(experiment)
     columns = {
         "acknowledged": "acknowledged",
         "lost": "lost",
@@ -108,7 +110,7 @@ def figure_columns(experiment: Experiment) -> dict[str, str]:
     if experiment.producers:
         columns["longest pause (s)"] = "longest_pause_s"
     columns |= {"median (ms)": "latency_ms.p50", "99 % (ms)": "latency_ms.p99"}
-    for group in (each.group for each in experiment.consumers):
+    for group in (plan.group for plan in experiment.consumers):
         columns[f"{group}: pause (s)"] = f"groups.{group}.longest_pause_s"
         columns[f"{group}: repeated"] = f"groups.{group}.repeated"
         columns[f"{group}: most lag"] = f"groups.{group}.lag_max"
@@ -120,20 +122,22 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
     unmet = []
     for path, expected in experiment.expect.items():
         value = figure_of(row, path)
-        (owner, name) = _owner(row, path)
+        (owner, name) = _resolve_figure_path(row, path)
         unknown = owner.unknown if name in _FROM_LOGS.split() else 0
-        for sign, bound in bounds_of(expected):
+        for sign, bound in parse_bounds(expected):
             holds, words = _COMPARISONS[sign]
             if value is None or not holds(value, bound) or unknown:
-                found = (
+                actual = (
                     "was not measured" if value is None else f"is {figure_text(path, value)}"
                 )
-                found += f", and the state of {unknown:,} records is unknown" if unknown else ""
-                unmet.append(f"{path} {found}; the file expects {words} {bound:g}.")
+                actual += (
+                    f", and the state of {unknown:,} records is unknown" if unknown else ""
+                )
+                unmet.append(f"{path} {actual}; the file expects {words} {bound:g}.")
     return unmet
 
 
-def _measured(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
+def _measured_figure_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
     """Return the paths of all figures; or of those that it would have without commands."""
     known = [*_OF_ALL, *_OF_FAULTS, *(_OF_PRODUCERS if with_commands else ())]
     for producer in experiment.producers:
@@ -142,7 +146,7 @@ def _measured(experiment: Experiment, *, with_commands: bool = False) -> list[st
                 *_OF_PRODUCERS,
                 *(f"producers.{producer.name}.{n}" for n in _OF_PRODUCERS),
             ]
-    for each in experiment.consumers:
-        names = _OF_COMMANDS if each.command and not with_commands else _OF_GROUPS
-        known += [f"groups.{each.group}.{name}" for name in names]
+    for consumer in experiment.consumers:
+        names = _OF_COMMANDS if consumer.command and not with_commands else _OF_GROUPS
+        known += [f"groups.{consumer.group}.{name}" for name in names]
     return known

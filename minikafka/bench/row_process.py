@@ -43,15 +43,17 @@ def run_row(
     command = [sys.executable, "-m", __name__, *([_VIRTUAL] if is_virtual else [])]
     outcome: dict[str, Any] = {}
 
-    def read(_: int, line: str) -> None:
+    def on_output_line(_: int, line: str) -> None:
         with suppress(DecodeError):  # a library may print
-            if isinstance(found := _LINES.decode(line), dict):
-                outcome.update(found)
+            if isinstance(message := _LINES.decode(line), dict):
+                outcome.update(message)
                 process.write(None)
             else:
-                progress(found)
+                progress(message)
 
-    process = ChildProcess(command, {"PYTHONHASHSEED": "0"}, os.curdir, read, streams=(1,))
+    process = ChildProcess(
+        command, {"PYTHONHASHSEED": "0"}, os.curdir, on_output_line, streams=(1,)
+    )
     with asyncio.Runner() as runner:
         runner.run(process.start())
         try:
@@ -66,16 +68,16 @@ def run_row(
     if not outcome:
         ending = how_it_ended(process.exit_code or 0)
         raise ExperimentFailed(f"the run ended early, {ending}:\n{process.tail}")
-    return _row(outcome)
+    return _decode_row(outcome)
 
 
-def _row(outcome: dict[str, Any]) -> ExperimentRow:
+def _decode_row(outcome: dict[str, Any]) -> ExperimentRow:
     if "failure" in outcome:
         raise ExperimentFailed(outcome["failure"])
     return convert(outcome, ExperimentRow)
 
 
-def rows_on_dask(
+def run_rows_on_dask(
     experiments: Sequence[Experiment], is_virtual: bool, scheduler: str
 ) -> Iterator[tuple[int, ExperimentRow]]:
     """Yield the index and the results of each row when it is ready.
@@ -86,29 +88,29 @@ def rows_on_dask(
     from minikafka.sim.runner.dask_seeds import dask_cluster
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
-    task = partial(_on_worker, is_virtual=is_virtual)
+    task = partial(_run_on_worker, is_virtual=is_virtual)
     texts = list(map(json.encode, experiments))
     try:
         with dask_cluster(scheduler) as cluster, closing(cluster.map(task, texts)) as rows:
-            yield from ((index, _row(json.decode(text))) for index, text in rows)
+            yield from ((index, _decode_row(json.decode(text))) for index, text in rows)
     except WorkerFailed as error:
         raise ExperimentFailed(str(error)) from error
 
 
-def _on_worker(text: bytes, is_virtual: bool) -> bytes:
+def _run_on_worker(text: bytes, is_virtual: bool) -> bytes:
     try:
         return json.encode(run_row(json.decode(text, type=Experiment), is_virtual))
     except ExperimentFailed as error:
         return json.encode({"failure": str(error)})
 
 
-def _write(value: object) -> None:
+def _write_json_line(value: object) -> None:
     with suppress(OSError):  # the command has ended
         sys.stdout.buffer.write(json.encode(value) + b"\n")
         sys.stdout.buffer.flush()
 
 
-def _at_end_of_stdin(action: Callable[[], object]) -> None:
+def _call_when_stdin_closes(action: Callable[[], object]) -> None:
     def wait() -> None:
         os.read(sys.stdin.fileno(), 1)
         with suppress(RuntimeError):  # the loop is closed
@@ -117,10 +119,10 @@ def _at_end_of_stdin(action: Callable[[], object]) -> None:
     threading.Thread(target=wait, daemon=True).start()
 
 
-async def _on_sockets(experiment: Experiment) -> ExperimentRow:
+async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
     from minikafka.bench.run.row_run import run_on_sockets
 
-    task = asyncio.create_task(run_on_sockets(experiment, _write))
+    task = asyncio.create_task(run_on_sockets(experiment, _write_json_line))
     loop = asyncio.get_running_loop()
     cancelled = asyncio.Event()
 
@@ -130,7 +132,7 @@ async def _on_sockets(experiment: Experiment) -> ExperimentRow:
             task.cancel()
 
     on_signals(loop, cancel, interrupting_signals())
-    _at_end_of_stdin(partial(loop.call_soon_threadsafe, cancel))
+    _call_when_stdin_closes(partial(loop.call_soon_threadsafe, cancel))
     return await task
 
 
@@ -141,15 +143,15 @@ def _main() -> None:
     experiment = json.decode(sys.stdin.buffer.readline(), type=Experiment)
     try:
         if _VIRTUAL in sys.argv:
-            _at_end_of_stdin(partial(os._exit, 1))
+            _call_when_stdin_closes(partial(os._exit, 1))
             gc.set_threshold(50_000, 20, 50)  # few objects of a run are in cycles
-            _write(run_virtually(experiment, _write))
+            _write_json_line(run_virtually(experiment, _write_json_line))
         else:
-            _write(asyncio.run(_on_sockets(experiment)))
+            _write_json_line(asyncio.run(_run_until_interrupted(experiment)))
     except (ExperimentFailed, KafkaError, OSError, ValueError) as error:
-        _write({"failure": str(error)})
+        _write_json_line({"failure": str(error)})
     except asyncio.CancelledError:
-        _write({"failure": "a signal has ended the run"})
+        _write_json_line({"failure": "a signal has ended the run"})
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.figures import figure_columns, figure_of, figure_text, unmet_expectations
 from minikafka.bench.file.sweep import SweepRow, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
-from minikafka.bench.row_process import rows_on_dask, run_row
+from minikafka.bench.row_process import run_row, run_rows_on_dask
 from minikafka.cli.failures import UsageFailed, translate_errors
 from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_note, show_table
 from minikafka.cli.parsing import check_output_path
@@ -96,7 +96,7 @@ def run_file(
                         )
 
                 if scheduler is not None:
-                    for index, row in rows_on_dask(experiments, is_virtual, scheduler):
+                    for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
                         rows[index] = row
                         show(len(rows), "rows")
                 while len(rows) < len(sweep) and not left_behind:

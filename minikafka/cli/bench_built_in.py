@@ -12,7 +12,7 @@ import msgspec
 from minikafka import bench
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import figure_columns, figure_text
-from minikafka.bench.file.sweep import read_sweep, typed_value
+from minikafka.bench.file.sweep import parse_set_value, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.bench import BenchFiles, report_results, run_file
 from minikafka.cli.failures import translate_errors
@@ -91,7 +91,7 @@ def title_of(file: Path) -> str:
 
 def parse_set_options(settings: Sequence[str]) -> dict[str, Any]:
     """Return the values of `--set`; raise ValueError."""
-    return {key: typed_value(text) for key, text in parse_pairs("--set", settings).items()}
+    return {key: parse_set_value(text) for key, text in parse_pairs("--set", settings).items()}
 
 
 def run_built_in(
@@ -218,7 +218,7 @@ def _records_between_commits(flags: Mapping[str, Any]) -> dict[str, int]:
 
 def _parse_commit_policies(text: str) -> dict[str, CommitPolicy]:
     try:
-        return {word.strip(): CommitPolicy.of(word) for word in text.split(",")}
+        return {word.strip(): CommitPolicy.parse(word) for word in text.split(",")}
     except ValueError as error:
         raise ValueError(f"--{error}") from None
 

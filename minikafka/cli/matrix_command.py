@@ -62,9 +62,9 @@ def matrix(
     elif as_json:
         show_text(json.dumps({"cells": [result.as_dict() for result in results]}))
     elif explain or not on_terminal():
-        from minikafka.bench.matrix.results import sentence
+        from minikafka.bench.matrix.results import summarize_cell
 
-        show_lines(sentence(result) for result in results)
+        show_lines(summarize_cell(result) for result in results)
     else:
         _show_tables(results)
     problems = [problem for result in results for problem in result.problems()]
@@ -96,7 +96,7 @@ def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
     with suppress_interrupt():
         _add_runs(results, range(seeds))
         if seeds > 1:
-            late = [result for result in results if result.missing]
+            late = [result for result in results if result.missing_letters]
             _add_runs(late, range(seeds, SEEDS_MAX))
     return [result for result in results if result.runs or result.errors]
 
@@ -128,18 +128,18 @@ def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
     if as_json:
         show_text(report.text)
         return 0
-    from minikafka.bench.matrix.results import run_text
+    from minikafka.bench.matrix.results import describe_run
 
-    show_lines(run_text(cell, json.loads(report.text)))
+    show_lines(describe_run(cell, json.loads(report.text)))
     return 0
 
 
 def _write_matrix_page(path: Path, results: Sequence[CellResult]) -> None:
     """Write the page, and the results beside it, from which `make docs` writes the page again."""
-    from minikafka.bench.matrix.page import page
+    from minikafka.bench.matrix.page import render_page
     from minikafka.bench.matrix.results import results_text
 
-    path.write_text(page(results), encoding="utf-8")
+    path.write_text(render_page(results), encoding="utf-8")
     path.with_suffix(".json").write_text(results_text(results), encoding="utf-8")
 
 

@@ -164,7 +164,7 @@ def test_pause_is_explained_by_the_state_of_the_cluster(state):
     ],
 )
 def test_cross_check_detects_a_wrong_cause_of_a_pause(monkeypatch, state, wrong):
-    monkeypatch.setattr(pauses.PauseCauses, "_obstacle", lambda *_: wrong)
+    monkeypatch.setattr(pauses.PauseCauses, "_explain_unavailability", lambda *_: wrong)
     assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())
 
 
@@ -174,7 +174,7 @@ def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypa
     async def settle(self):
         pass
 
-    monkeypatch.setattr(log_reading.LogReader, "settle", settle)
+    monkeypatch.setattr(log_reading.LogReader, "wait_for_final_logs", settle)
     assert any("lost is" in line for line in Truth(experiment_of(CUT)).differences())
 
 
@@ -192,8 +192,10 @@ def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
 def test_cross_check_detects_a_wrong_cause_of_skipped_or_repeated_records(
     monkeypatch, text, wrong
 ):
-    real = causes._only_cause
-    monkeypatch.setattr(causes, "_only_cause", lambda *of: real(*of[:2], {wrong: ("why", "")}))
+    real = causes._single_cause_or_unknown
+    monkeypatch.setattr(
+        causes, "_single_cause_or_unknown", lambda *of: real(*of[:2], {wrong: ("why", "")})
+    )
     (difference,) = Truth(experiment_of(text)).differences()
     assert difference.endswith(f"but the row names {{'{wrong}'}}")
 

@@ -68,8 +68,8 @@ class Truth:
         send, commit = AIOKafkaProducer.send, AIOKafkaProducer.commit_transaction
         process, runs, begin = (
             consuming.ConsumingMember._process,
-            consuming._runs,
-            ClusterWatch.begin,
+            consuming._to_processed_runs,
+            ClusterWatch.mark_load_start,
         )
         open_records, members = defaultdict(list), {}
 
@@ -110,8 +110,8 @@ class Truth:
             (AIOKafkaProducer, "send", spied_send),
             (AIOKafkaProducer, "commit_transaction", spied_commit),
             (consuming.ConsumingMember, "_process", spied_process),
-            (consuming, "_runs", spied_runs),
-            (ClusterWatch, "begin", spied_begin),
+            (consuming, "_to_processed_runs", spied_runs),
+            (ClusterWatch, "mark_load_start", spied_begin),
         ):
             stack.enter_context(mock.patch.object(owner, name, spy))
 

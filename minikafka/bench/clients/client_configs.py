@@ -23,14 +23,14 @@ _MODULES = {
     "confluent-kafka": "confluent_kafka",
     "kafka-python": "kafka",
 }
-_TAKEN = {
+_RESERVED_SETTINGS = {
     "bootstrap.servers": "set bootstrap_servers in [cluster]",
     "client.id": "use the key name",
     "group.id": "use the key group",
     "enable.auto.commit": "use the key commit",
     "auto.commit.interval.ms": 'use commit = "auto-MS"',
 }
-_OF_WRITER = ("transactional.id", "transaction.timeout.ms")
+_WRITER_SETTINGS = ("transactional.id", "transaction.timeout.ms")
 """The settings of a consumer that go to its producer for `writes_to`."""
 _LIBRDKAFKA = """acks batch.size batch.num.messages compression.type delivery.timeout.ms
     enable.idempotence linger.ms max.in.flight message.timeout.ms request.timeout.ms retries
@@ -59,8 +59,8 @@ class CommitPolicy(NamedTuple):
     interval_ms: int = 5_000
 
     @classmethod
-    def of(cls, name: str) -> CommitPolicy:
-        """Return the rule of a name; raise ValueError for an unknown name."""
+    def parse(cls, name: str) -> CommitPolicy:
+        """Parse a policy such as "every-100"; raise ValueError if it is invalid."""
         kind, _, number = name.strip().lower().partition("-")
         named = {"each": cls(1), "async": cls(1, waits=False), "auto": cls()}
         if kind in named and not number:
@@ -83,10 +83,10 @@ def check_installed(client: str) -> None:
 
 def check_setting(plan: ClientPlan, name: str) -> None:
     """Raise ValueError if the library of a plan does not take one of its settings."""
-    dotted = _dotted(name)
-    if dotted in _TAKEN:
-        raise ValueError(f"the experiment sets {dotted}: {_TAKEN[dotted]}")
-    if dotted in _OF_WRITER:
+    dotted = _to_dotted_name(name)
+    if dotted in _RESERVED_SETTINGS:
+        raise ValueError(f"the experiment sets {dotted}: {_RESERVED_SETTINGS[dotted]}")
+    if dotted in _WRITER_SETTINGS:
         if not is_transactional(plan):
             key = "transaction_records = 10"
             key = key if isinstance(plan, ProducerPlan) else 'writes_to = "TOPIC"'
@@ -102,11 +102,11 @@ def check_setting(plan: ClientPlan, name: str) -> None:
         and is_idempotent(plan)
     ):
         raise ValueError('idempotence and transactions need acks = "all"')
-    value = _value(plan.client, dotted, plan.config[name])
+    value = _convert_value(plan.client, dotted, plan.config[name])
     if plan.client == "confluent-kafka":
-        _ask_librdkafka(dotted, value)
+        _validate_with_librdkafka(dotted, value)
         return
-    known = [_dotted(each) for each in _python_names(plan)]
+    known = [_to_dotted_name(python_name) for python_name in _python_setting_names(plan)]
     if dotted not in known:
         raise ValueError(f"{plan.client} has no setting {name!r}{did_you_mean(name, known)}")
 
@@ -120,7 +120,7 @@ def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> d
     config: dict[str, Any] = {"client.id": name}
     is_consumer = isinstance(plan, ConsumerPlan)
     if isinstance(plan, ConsumerPlan) and not of_writer:
-        commits = CommitPolicy.of(plan.commit)
+        commits = CommitPolicy.parse(plan.commit)
         config |= {
             "group.id": plan.group,
             "auto.offset.reset": "earliest",
@@ -131,8 +131,10 @@ def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> d
         config["transactional.id"] = name
     for key, value in plan.config.items():
         given = value.replace("{name}", name) if isinstance(value, str) else value
-        if not is_consumer or of_writer == (_dotted(key) in _OF_WRITER):
-            config[_dotted(key)] = _value(plan.client, _dotted(key), given)
+        if not is_consumer or of_writer == (_to_dotted_name(key) in _WRITER_SETTINGS):
+            config[_to_dotted_name(key)] = _convert_value(
+                plan.client, _to_dotted_name(key), given
+            )
     if plan.client == "confluent-kafka":
         return {"log_level": 0} | config
     return {key.replace(".", "_"): value for key, value in config.items()}
@@ -140,9 +142,9 @@ def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> d
 
 def setting_of(plan: ClientPlan, name: str, default: Any = None) -> Any:
     """Return the value that the file gives a setting, by Kafka's name."""
-    values = (value for key, value in plan.config.items() if _dotted(key) == name)
+    values = (value for key, value in plan.config.items() if _to_dotted_name(key) == name)
     value = next(values, default)
-    return None if value is None else _value("confluent-kafka", name, value)
+    return None if value is None else _convert_value("confluent-kafka", name, value)
 
 
 def starts_at_end(plan: ConsumerPlan) -> bool:
@@ -197,12 +199,12 @@ def _kafka_python_default(name: str) -> Any:
     return import_module("kafka").KafkaProducer.DEFAULT_CONFIG.get(name)
 
 
-def _dotted(name: str) -> str:
+def _to_dotted_name(name: str) -> str:
     plain = name.strip().lower()
     return plain if plain == "log_level" else plain.replace("_", ".")
 
 
-def _value(client: str, name: str, value: Any) -> Any:
+def _convert_value(client: str, name: str, value: Any) -> Any:
     """Return a value in the type that a library expects, also if it is written in quotes."""
     if isinstance(value, str) and not name.endswith(".id"):
         word = value.strip().lower()
@@ -222,7 +224,7 @@ def _value(client: str, name: str, value: Any) -> Any:
     return None if (name, value) == ("compression.type", "none") else value
 
 
-def _python_names(plan: ClientPlan) -> Collection[str]:
+def _python_setting_names(plan: ClientPlan) -> Collection[str]:
     kind = "KafkaConsumer" if isinstance(plan, ConsumerPlan) else "KafkaProducer"
     module = import_module(_MODULES[plan.client])
     if plan.client == "kafka-python":
@@ -230,11 +232,12 @@ def _python_names(plan: ClientPlan) -> Collection[str]:
     return list(inspect.signature(getattr(module, f"AIO{kind}")).parameters)
 
 
-def _ask_librdkafka(name: str, value: Any) -> None:
-    """Let librdkafka parse a setting. An unknown name behind it ends the attempt."""
+def _validate_with_librdkafka(name: str, value: Any) -> None:
+    """Raise ValueError if librdkafka rejects a setting."""
     from confluent_kafka import KafkaException, Producer
 
     try:
+        # The unknown second setting keeps librdkafka from creating a real producer.
         Producer({name: value, "the.end": ""})
     except KafkaException as error:
         text = error.args[0].str()

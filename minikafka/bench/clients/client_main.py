@@ -24,13 +24,13 @@ from minikafka.bench.clients.producing import ScheduledProducer
 
 
 async def run_client(task: ClientTask, control: ClientControl) -> None:
-    """Work until the end. An error of the library is reported, not raised."""
+    """Run a producer or consumer. Errors of its library are reported, not raised."""
     for name in ("aiokafka", "kafka", "asyncio"):  # they log a line for each retry
         logging.getLogger(name).setLevel(logging.CRITICAL + 1)
     plan = task.producer or task.consumer
     assert plan is not None
     try:
-        access = _access(task, plan.client)
+        access = _connection_settings(task, plan.client)
         config = access | library_config(plan, task.name)
         if task.consumer is None:
             await ScheduledProducer(task, config, control).run()
@@ -41,7 +41,7 @@ async def run_client(task: ClientTask, control: ClientControl) -> None:
         control.report([ClientFailure(f"{plan.client}: {error or type(error)}", is_fatal=True)])
 
 
-def _access(task: ClientTask, client: str) -> dict[str, Any]:
+def _connection_settings(task: ClientTask, client: str) -> dict[str, Any]:
     if task.login is None:
         name = "bootstrap.servers" if client == "confluent-kafka" else "bootstrap_servers"
         return {name: task.servers}
@@ -50,12 +50,12 @@ def _access(task: ClientTask, client: str) -> dict[str, Any]:
     return ClientSecurity(task.login).client_settings(client, task.servers)
 
 
-def _report(events: list[ClientEvent]) -> None:
+def _write_events(events: list[ClientEvent]) -> None:
     sys.stdout.buffer.write(json.encode(events) + b"\n")
     sys.stdout.buffer.flush()
 
 
-def _follow(control: ClientControl) -> None:
+def _read_times_from_stdin(control: ClientControl) -> None:
     for line in sys.stdin.buffer:
         control.zero_s, control.end_s = json.decode(line)
     os._exit(1)
@@ -63,8 +63,8 @@ def _follow(control: ClientControl) -> None:
 
 async def _main() -> None:
     task = json.decode(sys.stdin.buffer.readline(), type=ClientTask)
-    control = ClientControl(_report, time.process_time)
-    threading.Thread(target=_follow, args=(control,), daemon=True).start()
+    control = ClientControl(_write_events, time.process_time)
+    threading.Thread(target=_read_times_from_stdin, args=(control,), daemon=True).start()
     await run_client(task, control)
     os._exit(0)  # the threads and tasks of a library may wait for brokers that are down
 

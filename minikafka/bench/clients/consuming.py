@@ -42,7 +42,7 @@ class ConsumingMember:
         self._plan = plan
         self._config = config
         self._control = control
-        self._commits = CommitPolicy.of(plan.commit)
+        self._commits = CommitPolicy.parse(plan.commit)
         self._batch_size = setting_of(plan, "max.poll.records")
         self._batch_limit_s = setting_of(plan, "max.poll.interval.ms", 300_000) / 1000
         self._is_transactional = is_transactional(plan)
@@ -87,11 +87,13 @@ class ConsumingMember:
         """Process one batch. Unless the file sets its size, it is what one step can process."""
         control = self._control
         every = self._commits.every
-        records = await self._reader.poll(self._batch_size or min(self._step(), _POLL_MAX))
+        records = await self._reader.poll(
+            self._batch_size or min(self._max_records_per_step(), _POLL_MAX)
+        )
         overdue_s = control.now_s() + self._batch_limit_s
         is_idle = not records
         while records and not self._must_rewind:
-            count = self._step()
+            count = self._max_records_per_step()
             await self._process(records[:count])
             del records[:count]
             if every and self._uncommitted == every:
@@ -103,7 +105,7 @@ class ConsumingMember:
         if self._uncommitted and (not every or (is_idle and self._is_transactional)):
             await self._commit(waits=True)
 
-    def _step(self) -> int:
+    def _max_records_per_step(self) -> int:
         """Return how many records the member can process before it has to wait or commit."""
         if self._plan.work_ms:
             return 1
@@ -112,12 +114,14 @@ class ConsumingMember:
     async def _process(self, records: Polled) -> None:
         if self._plan.work_ms:
             await asyncio.sleep(self._plan.work_ms / 1000)
-        self._control.report(_runs(records, max(0.0, self._control.now_s())))
+        self._control.report(_to_processed_runs(records, max(0.0, self._control.now_s())))
         if self._writer is not None:
             for partition, _, producer, number in records:
                 key = b"bench-%d-%d" % (producer, number)
                 await self._writer.send(partition, number, key, b"result")
-        self._reader.store({partition: offset + 1 for partition, offset, _, _ in records})
+        self._reader.store_offsets(
+            {partition: offset + 1 for partition, offset, _, _ in records}
+        )
         self._uncommitted += len(records)
 
     async def _commit(self, *, waits: bool) -> None:
@@ -135,7 +139,7 @@ class ConsumingMember:
                 self._control.report_error(failure)
 
 
-def _runs(records: Polled, at_s: float) -> list[ClientEvent]:
+def _to_processed_runs(records: Polled, at_s: float) -> list[ClientEvent]:
     events: list[ClientEvent] = []
     runs: dict[int, ProcessedRun] = {}
     for partition, offset, producer, number in records:

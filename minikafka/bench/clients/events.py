@@ -31,7 +31,7 @@ class ClientReady(_Event):
 
 
 class SentRun(_Event):
-    """Records that a producer has given to its client, by their places in its schedule."""
+    """Records that a producer has given to its client, by their indexes in its schedule."""
 
     first: int
     count: int
@@ -70,7 +70,7 @@ class ProcessedRun(_Event):
 
     Attributes:
         producer: index of their producer, or `OTHERS`.
-        position: the offset behind the last one.
+        position: the offset after the last record.
         offset: of the first one.
     """
 

@@ -36,7 +36,7 @@ class LibraryProcess(BenchProcess):
 
     def __init__(self, task: ClientTask, report: Callable[[list[ClientEvent]], None]) -> None:
         command = [sys.executable, "-m", run_client.__module__]
-        super().__init__(command, {}, os.curdir, self._read, streams=(1,))
+        super().__init__(command, {}, os.curdir, self._on_output_line, streams=(1,))
         self._task = task
         self._report = report
         self._zero_s = 0.0
@@ -47,15 +47,15 @@ class LibraryProcess(BenchProcess):
         self.write(json.encode(self._task))
 
     def set_times(self, zero_s: float, end_s: float) -> None:
-        """Send the times."""
+        """Send the start and end time of the load to the process."""
         self._zero_s = zero_s
         self.write(json.encode([zero_s, min(end_s, sys.float_info.max)]))
 
     def ask_to_end(self) -> None:
-        """Move the end to the present."""
+        """Ask the client to shut down, by setting its end time to now."""
         self.set_times(self._zero_s, asyncio.get_running_loop().time() - self._zero_s)
 
-    def _read(self, _: int, line: str) -> None:
+    def _on_output_line(self, _: int, line: str) -> None:
         with suppress(DecodeError):  # a kill cuts a line, and a library may print
             self._report(_EVENTS.decode(line))
 
@@ -80,12 +80,12 @@ class SimulatedClient:
         self._work = self._host.spawn(run_client(self._task, self._control))
 
     def set_times(self, zero_s: float, end_s: float) -> None:
-        """Set the times."""
+        """Set the start and end time of the load."""
         self._control.zero_s = zero_s
         self._control.end_s = end_s
 
     def ask_to_end(self) -> None:
-        """Move the end to the present."""
+        """Ask the client to shut down, by setting its end time to now."""
         self._control.end_s = asyncio.get_running_loop().time() - (self._control.zero_s or 0)
 
     def pause(self, is_paused: bool) -> None:
@@ -103,7 +103,7 @@ class SimulatedClient:
 
     @property
     def is_running(self) -> bool:
-        """False after the client's end."""
+        """True until the client exits or is killed."""
         return self._work is not None and not self._work.done()
 
 

@@ -54,9 +54,9 @@ class ScheduledProducer:
         self._control = control
         self._schedule = SendSchedule(plan)
         self._time = asyncio.get_running_loop().time
-        self._settled: deque[tuple[int, int, int | None, object, float]] = deque()
+        self._deliveries: deque[tuple[int, int, int | None, object, float]] = deque()
         kind = BatchWriter if plan.transaction_records else SENDERS[plan.client]
-        self._sender = kind(plan, config, plan.topic, self._settle)
+        self._sender = kind(plan, config, plan.topic, self._on_delivery)
         self._reporting = threading.Lock()
         self._id = b"bench-%d-%%d" % index
         letters = random.Random(index).randbytes(plan.record_bytes // 2 + 1).hex()  # noqa: S311
@@ -79,17 +79,17 @@ class ScheduledProducer:
         while control.zero_s is None:
             await sender.wait(0.01)
         if self._task.is_restart:
-            self._sent = self._reported = self._done = schedule.due(control.now_s())
+            self._sent = self._reported = self._done = schedule.count_due(control.now_s())
         cpu_s = control.cpu_s()
         reported_s = 0.0
         while (now_s := self._time() - control.zero_s) < control.end_s + FLUSH_S:
-            due = schedule.due(min(now_s, control.end_s))
+            due = schedule.count_due(min(now_s, control.end_s))
             if now_s >= control.end_s and self._sent >= due:
                 await sender.commit()
                 if self._done >= self._sent:
                     break
             if now_s - reported_s >= _REPORT_S:
-                self._report()
+                self._report_progress()
                 reported_s = now_s
             count = min(due - self._sent, _CHUNK, self._room - self._sent + self._done)
             if count > 0:
@@ -100,7 +100,7 @@ class ScheduledProducer:
                 rest_s = schedule.time_s(self._sent) - now_s
                 is_over = rest_s < 0 and due <= self._sent
                 await sender.wait(_REPORT_S if is_over else min(max(rest_s, 0.001), _REPORT_S))
-        self._report()
+        self._report_progress()
         cpu = (control.cpu_s() - cpu_s) / max(now_s, 1.0)
         control.report([ProducerStatus(self._late, self._late_max_s, cpu)])
         await sender.close()
@@ -112,19 +112,19 @@ class ScheduledProducer:
         elif not self._is_held:
             self._late += count
             self._late_max_s = max(self._late_max_s, late_s)
-        place = self._schedule.place
+        partition_and_number = self._schedule.partition_and_number
         send = self._sender.send
         value = self._value
         is_template = b"{n}" in value
         keys = self._plan.keys
         # The client may block for the rest of the run.
-        overdue = asyncio.get_running_loop().call_later(LATE_S, self._report)
+        overdue = asyncio.get_running_loop().call_later(LATE_S, self._report_progress)
         for index in range(self._sent, self._sent + count):
-            partition, number = place(index)
+            partition, number = partition_and_number(index)
             filled = from_template(value, index) if is_template else value
             self._sent += 1
             if self._reports_at_once:
-                self._report()
+                self._report_progress()
             if keys is None:
                 await send(partition, number, self._id % number, filled)
             else:
@@ -134,33 +134,35 @@ class ScheduledProducer:
         # The client blocked, for example on a full buffer. The backlog is the cluster's.
         self._is_held |= self._time() - zero_s - now_s > LATE_S
 
-    def _settle(self, partition: int, number: int, offset: int | None, error: object) -> None:
-        self._settled.append((partition, number, offset, error, self._time()))
+    def _on_delivery(
+        self, partition: int, number: int, offset: int | None, error: object
+    ) -> None:
+        self._deliveries.append((partition, number, offset, error, self._time()))
         if self._reports_at_once:
-            self._report()
+            self._report_progress()
 
-    def _report(self) -> None:
-        with self._reporting:  # kafka-python settles records on a thread of its own
+    def _report_progress(self) -> None:
+        with self._reporting:  # kafka-python runs delivery callbacks on a thread of its own
             sent = range(self._reported, self._sent)
             self._reported = sent.stop
             events: list[ClientEvent] = [SentRun(sent.start, len(sent))] if sent else []
-            if events := events + self._acked_runs():
+            if events := events + self._drain_acked_runs():
                 self._control.report(events)
 
-    def _acked_runs(self) -> list[ClientEvent]:
+    def _drain_acked_runs(self) -> list[ClientEvent]:
         events: list[ClientEvent] = []
         runs: dict[int, AckedRun] = {}
-        count = len(self._settled)
+        count = len(self._deliveries)
         zero_s = self._control.zero_s or 0.0
         self._done += count
         for _ in range(count):
-            partition, number, known, error, time_s = self._settled.popleft()
+            partition, number, reported_offset, error, time_s = self._deliveries.popleft()
             if error is not None:
                 self._control.report_error(error)
                 continue
             run = runs.get(partition)
             at_s = time_s - zero_s
-            offset = -1 if known is None or known < 0 else known
+            offset = -1 if reported_offset is None or reported_offset < 0 else reported_offset
             if (
                 run is not None
                 and number == run.first + run.count

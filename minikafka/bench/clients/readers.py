@@ -34,18 +34,18 @@ class GroupReader:
         """Subscribe."""
         raise NotImplementedError
 
-    async def poll(self, most: int) -> Polled:
-        """Return the next records; none after `POLL_S`."""
+    async def poll(self, max_records: int) -> Polled:
+        """Return the next records, or an empty list if none arrive within `POLL_S`."""
         raise NotImplementedError
 
-    def store(self, positions: dict[int, int]) -> None:
+    def store_offsets(self, positions: dict[int, int]) -> None:
         """Let the next commit include these offsets."""
         self._positions |= positions
 
     async def commit(self, *, waits: bool) -> None:
-        """Commit the offsets behind the processed records."""
+        """Commit the offsets of the processed records."""
         has_room = waits or self._unanswered < UNANSWERED_MAX
-        if has_room and (offsets := self._offsets(self._taken())):
+        if has_room and (offsets := self._to_client_offsets(self._pop_owned_positions())):
             self._unanswered += not waits
             await self._commit(offsets, waits)
 
@@ -54,39 +54,39 @@ class GroupReader:
         # Offsets of revoked partitions stay in, so that the coordinator can refuse the transaction.
         positions = self._positions
         self._positions = {}
-        return self._offsets(positions), self._group_metadata()
+        return self._to_client_offsets(positions), self._group_metadata()
 
     async def close(self) -> None:
         """Leave the group."""
         self._consumer.close()
 
-    def _taken(self) -> dict[int, int]:
+    def _pop_owned_positions(self) -> dict[int, int]:
         positions = self._positions
         self._positions = {}
         return {number: at for number, at in positions.items() if number in self._partitions}
 
-    def _assigned(self, _: object, partitions: Iterable[Any]) -> None:
-        numbers = sorted(each.partition for each in partitions)
+    def _on_assign(self, _: object, partitions: Iterable[Any]) -> None:
+        numbers = sorted(topic_partition.partition for topic_partition in partitions)
         self._partitions |= set(numbers)
         self._report([ClientReady(numbers, self._generation())])
 
-    def _revoked(self, _: object, partitions: Iterable[Any]) -> None:
-        numbers = sorted(each.partition for each in partitions)
+    def _on_revoke(self, _: object, partitions: Iterable[Any]) -> None:
+        numbers = sorted(topic_partition.partition for topic_partition in partitions)
         self._partitions -= set(numbers)
         self._report([Revoked(numbers)])
 
     def _subscribe(self, listener: type) -> None:
         """Subscribe with aiokafka or kafka-python, whose listeners extend a class of their own."""
         methods = {
-            "on_partitions_revoked": lambda _, gone: self._revoked(None, gone),
-            "on_partitions_assigned": lambda _, new: self._assigned(None, new),
+            "on_partitions_revoked": lambda _, gone: self._on_revoke(None, gone),
+            "on_partitions_assigned": lambda _, new: self._on_assign(None, new),
         }
         self._consumer.subscribe([self._topic], listener=type("Own", (listener,), methods)())
 
-    def _answered(self, *_: object) -> None:
+    def _on_commit_response(self, *_: object) -> None:
         self._unanswered = max(0, self._unanswered - 1)
 
-    def _offsets(self, positions: dict[int, int]) -> Any:
+    def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         raise NotImplementedError
 
     async def _commit(self, offsets: Any, waits: bool) -> None:
@@ -99,7 +99,7 @@ class GroupReader:
         raise NotImplementedError
 
 
-def _polled(batches: dict[Any, list[Any]]) -> Polled:
+def _flatten_batches(batches: dict[Any, list[Any]]) -> Polled:
     return [
         (record.partition, record.offset, *record_id(record.offset, record.key, record.headers))
         for records in batches.values()
@@ -111,30 +111,34 @@ class _Confluent(GroupReader):
     async def start(self) -> None:
         from confluent_kafka import Consumer
 
-        self._consumer = Consumer({**self._config, "on_commit": self._answered})
-        self._consumer.subscribe([self._topic], self._assigned, self._revoked)
+        self._consumer = Consumer({**self._config, "on_commit": self._on_commit_response})
+        self._consumer.subscribe([self._topic], self._on_assign, self._on_revoke)
 
-    async def poll(self, most: int) -> Polled:
-        found: Polled = []
+    async def poll(self, max_records: int) -> Polled:
+        records: Polled = []
         # `consume` would return records of partitions that were revoked in the same call.
-        while len(found) < most:
-            message: Any = self._consumer.poll(0 if found else POLL_S)
-            if message is None or (message.error() is not None and found):
+        while len(records) < max_records:
+            message: Any = self._consumer.poll(0 if records else POLL_S)
+            if message is None or (message.error() is not None and records):
                 break
             if message.error() is not None:
                 raise RuntimeError(message.error().str())
             offset = message.offset()
             producer, number = record_id(offset, message.key(), message.headers())
-            found.append((message.partition(), offset, producer, number))
-        return found
+            records.append((message.partition(), offset, producer, number))
+        return records
 
-    def store(self, positions: dict[int, int]) -> None:
-        super().store(positions)
+    def store_offsets(self, positions: dict[int, int]) -> None:
+        super().store_offsets(positions)
         is_manual = self._config.get("enable.auto.offset.store") is False
-        if is_manual and self._config["enable.auto.commit"] and (taken := self._taken()):
-            self._consumer.store_offsets(offsets=self._offsets(taken))
+        if (
+            is_manual
+            and self._config["enable.auto.commit"]
+            and (taken := self._pop_owned_positions())
+        ):
+            self._consumer.store_offsets(offsets=self._to_client_offsets(taken))
 
-    def _offsets(self, positions: dict[int, int]) -> Any:
+    def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         from confluent_kafka import TopicPartition
 
         return [TopicPartition(self._topic, *position) for position in positions.items()]
@@ -158,10 +162,12 @@ class _KafkaPython(GroupReader):
         self._consumer = KafkaConsumer(**self._config)
         self._subscribe(ConsumerRebalanceListener)
 
-    async def poll(self, most: int) -> Polled:
-        return _polled(self._consumer.poll(timeout_ms=POLL_S * 1000, max_records=most))
+    async def poll(self, max_records: int) -> Polled:
+        return _flatten_batches(
+            self._consumer.poll(timeout_ms=POLL_S * 1000, max_records=max_records)
+        )
 
-    def _offsets(self, positions: dict[int, int]) -> Any:
+    def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         from kafka import OffsetAndMetadata, TopicPartition
 
         return {
@@ -173,7 +179,7 @@ class _KafkaPython(GroupReader):
         if waits:
             self._consumer.commit(offsets)
         else:
-            self._consumer.commit_async(offsets, self._answered)
+            self._consumer.commit_async(offsets, self._on_commit_response)
 
     def _group_metadata(self) -> Any:
         return getattr(self._consumer, "group_metadata", lambda: self._config["group_id"])()
@@ -191,11 +197,13 @@ class _Aiokafka(GroupReader):
         self._subscribe(ConsumerRebalanceListener)
         await self._consumer.start()
 
-    async def poll(self, most: int) -> Polled:
+    async def poll(self, max_records: int) -> Polled:
         await asyncio.sleep(0)  # `getmany` does not yield while it has records
-        return _polled(await self._consumer.getmany(timeout_ms=POLL_S * 1000, max_records=most))
+        return _flatten_batches(
+            await self._consumer.getmany(timeout_ms=POLL_S * 1000, max_records=max_records)
+        )
 
-    def _offsets(self, positions: dict[int, int]) -> Any:
+    def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         from aiokafka import TopicPartition
 
         return {TopicPartition(self._topic, number): at for number, at in positions.items()}
@@ -206,11 +214,11 @@ class _Aiokafka(GroupReader):
         else:
             task = asyncio.create_task(self._consumer.commit(offsets))
             self._commits[task] = None
-            task.add_done_callback(self._committed)
+            task.add_done_callback(self._on_commit_done)
 
-    def _committed(self, task: asyncio.Task[None]) -> None:
+    def _on_commit_done(self, task: asyncio.Task[None]) -> None:
         del self._commits[task]
-        self._answered()
+        self._on_commit_response()
         if not task.cancelled():
             task.exception()  # as with Java's commitAsync, a failure changes nothing
 

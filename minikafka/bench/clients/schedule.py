@@ -12,7 +12,7 @@ class SendSchedule:
     """Records at equal intervals, to the partitions of the plan in turn.
 
     >>> schedule = SendSchedule(ProducerPlan("orders", rate=10, partitions=[0, 0, 1]))
-    >>> schedule.due(0.25), schedule.place(4), schedule.planned_s(0, 3)
+    >>> schedule.count_due(0.25), schedule.partition_and_number(4), schedule.planned_s(0, 3)
     (3, (0, 3), 0.4)
     """
 
@@ -21,10 +21,10 @@ class SendSchedule:
         self._start_s = plan.start
         self._stop_s = math.inf if plan.stop is None else plan.stop
         self._turns: dict[int, list[int]] = {}
-        self._places = []
+        self._slots = []
         for turn, partition in enumerate(plan.partitions):
             turns = self._turns.setdefault(partition, [])
-            self._places.append((partition, len(turns)))
+            self._slots.append((partition, len(turns)))
             turns.append(turn)
 
     @property
@@ -32,7 +32,7 @@ class SendSchedule:
         """The partitions that get records."""
         return list(self._turns)
 
-    def due(self, now_s: float) -> int:
+    def count_due(self, now_s: float) -> int:
         """Return the number of records that are planned before a time."""
         return max(0, math.ceil((min(now_s, self._stop_s) - self._start_s) * self.rate))
 
@@ -40,15 +40,15 @@ class SendSchedule:
         """Return the planned time of a record, counted over all partitions."""
         return self._start_s + index / self.rate
 
-    def place(self, index: int) -> tuple[int, int]:
+    def partition_and_number(self, index: int) -> tuple[int, int]:
         """Return the partition of a record, and its number in that partition."""
-        rounds, turn = divmod(index, len(self._places))
-        partition, rank = self._places[turn]
+        rounds, turn = divmod(index, len(self._slots))
+        partition, rank = self._slots[turn]
         return partition, rounds * len(self._turns[partition]) + rank
 
-    def count(self, partition: int, index: int) -> int:
+    def count_in_partition(self, partition: int, index: int) -> int:
         """Return how many records a partition gets before a record of the whole schedule."""
-        rounds, turn = divmod(index, len(self._places))
+        rounds, turn = divmod(index, len(self._slots))
         turns = self._turns[partition]
         return rounds * len(turns) + bisect_left(turns, turn)
 
@@ -56,8 +56,8 @@ class SendSchedule:
         """Return the planned time of a record, by its number in its partition."""
         turns = self._turns[partition]
         rounds, rank = divmod(number, len(turns))
-        return self.time_s(rounds * len(self._places) + turns[rank])
+        return self.time_s(rounds * len(self._slots) + turns[rank])
 
     def interval_s(self, partition: int) -> float:
         """Return the mean time between two records of a partition."""
-        return len(self._places) / len(self._turns[partition]) / self.rate
+        return len(self._slots) / len(self._turns[partition]) / self.rate

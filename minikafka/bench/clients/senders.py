@@ -12,7 +12,7 @@ from typing import Any, TypeAlias
 from minikafka.bench.clients.client_configs import is_transactional
 from minikafka.bench.experiment import ClientPlan
 
-Settle: TypeAlias = Callable[[int, int, int | None, object], None]
+DeliveryCallback: TypeAlias = Callable[[int, int, int | None, object], None]
 """Gets partition, number, offset and error of each record. Any thread may call it."""
 _Headers: TypeAlias = list[tuple[str, bytes]] | None
 
@@ -21,12 +21,16 @@ class RecordSender:
     """A producer of one topic."""
 
     def __init__(
-        self, plan: ClientPlan, config: dict[str, Any], topic: str, settle: Settle
+        self,
+        plan: ClientPlan,
+        config: dict[str, Any],
+        topic: str,
+        on_delivery: DeliveryCallback,
     ) -> None:
         self._plan = plan
         self._config = config
         self._topic = topic
-        self._settle = settle
+        self._on_delivery = on_delivery
         self._producer: Any = None
 
     async def start(self) -> None:
@@ -53,21 +57,21 @@ class RecordSender:
             await result
 
     async def close(self) -> None:
-        """End the client."""
+        """Close the client."""
 
 
 class _Confluent(RecordSender):
     async def start(self) -> None:
         from confluent_kafka import Producer
 
-        self._producer = Producer({**self._config, "on_delivery": self._delivered})
+        self._producer = Producer({**self._config, "on_delivery": self._on_delivery_report})
         self._producer.list_topics(self._topic, timeout=60)
         if is_transactional(self._plan):
             self._producer.init_transactions()
 
-    def _delivered(self, error: Any, message: Any, number: int | None = None) -> None:
+    def _on_delivery_report(self, error: Any, message: Any, number: int | None = None) -> None:
         number = int(message.key().rpartition(b"-")[2]) if number is None else number
-        self._settle(message.partition(), number, message.offset(), error and error.str())
+        self._on_delivery(message.partition(), number, message.offset(), error and error.str())
 
     async def send(
         self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
@@ -75,7 +79,7 @@ class _Confluent(RecordSender):
         # A delivery report has the key of its record, but not the headers.
         more = headers and {
             "headers": headers,
-            "on_delivery": partial(self._delivered, number=number),
+            "on_delivery": partial(self._on_delivery_report, number=number),
         }
         while True:
             try:
@@ -84,7 +88,7 @@ class _Confluent(RecordSender):
                 self._producer.poll(0.05)
                 continue
             except Exception as error:  # noqa: BLE001 - for example a record that is too large
-                self._settle(partition, number, None, error)
+                self._on_delivery(partition, number, None, error)
             return
 
     async def wait(self, seconds: float) -> None:
@@ -106,12 +110,14 @@ class _KafkaPython(RecordSender):
     async def send(
         self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
     ) -> None:
-        failed = partial(self._settle, partition, number, None)
+        failed = partial(self._on_delivery, partition, number, None)
         try:
             future = self._producer.send(self._topic, value, key, headers, partition)
         except Exception as error:  # noqa: BLE001 - the report shows it
             return failed(error)
-        future.add_callback(lambda result: self._settle(partition, number, result.offset, None))
+        future.add_callback(
+            lambda result: self._on_delivery(partition, number, result.offset, None)
+        )
         future.add_errback(failed)
         return None
 
@@ -135,19 +141,19 @@ class _Aiokafka(RecordSender):
                 self._topic, value, key, partition, None, headers
             )
         except Exception as error:  # noqa: BLE001 - the report shows it
-            self._settle(partition, number, None, error)
+            self._on_delivery(partition, number, None, error)
             if type(error).__name__ == "KafkaError" and not is_transactional(self._plan):
                 # A reset connection with acks=0 ends the client's sender task.
                 await self.close()
                 with suppress(Exception):  # the next record tries again
                     await self.start()
         else:
-            future.add_done_callback(partial(self._done, partition, number))
+            future.add_done_callback(partial(self._on_send_done, partition, number))
 
-    def _done(self, partition: int, number: int, future: asyncio.Future[Any]) -> None:
+    def _on_send_done(self, partition: int, number: int, future: asyncio.Future[Any]) -> None:
         error = "cancelled" if future.cancelled() else future.exception()
         result = None if error else future.result()
-        self._settle(partition, number, None if result is None else result.offset, error)
+        self._on_delivery(partition, number, None if result is None else result.offset, error)
 
     async def close(self) -> None:
         with suppress(Exception):
@@ -162,16 +168,20 @@ SENDERS: dict[str, type[RecordSender]] = {
 
 
 class BatchWriter(RecordSender):
-    """Settles records only together: a transaction, or the results of a consumer's poll.
+    """Delivers records as a unit: a transaction, or the results of a consumer's poll.
 
     After an error, the next batch gets a new client. The libraries disagree on which errors permit
     an abort, but in all of them a new client with the same transactional id ends the transaction.
     """
 
     def __init__(
-        self, plan: ClientPlan, config: dict[str, Any], topic: str, settle: Settle
+        self,
+        plan: ClientPlan,
+        config: dict[str, Any],
+        topic: str,
+        on_delivery: DeliveryCallback,
     ) -> None:
-        super().__init__(plan, config, topic, settle)
+        super().__init__(plan, config, topic, on_delivery)
         self._batch: list[tuple[int, int]] = []
         self._outcomes: list[tuple[int, int, int | None, object]] = []
         self._error: object = None
@@ -203,13 +213,18 @@ class BatchWriter(RecordSender):
 
     async def commit(self, offsets: Sequence[object] = ()) -> object:
         """Wait for the batch, and commit its transaction together with a consumer's offsets."""
-        batch, self._batch, error, self._error = self._batch, [], self._error, None
+        batch = self._batch
+        error = self._error
+        self._batch = []
+        self._error = None
         try:
             if batch and error is None:
                 await self._producer.call("flush")
                 while len(self._outcomes) < len(batch):
                     await self._producer.wait(0.001)
-                error = next((each[3] for each in self._outcomes if each[3] is not None), None)
+                error = next(
+                    (outcome[3] for outcome in self._outcomes if outcome[3] is not None), None
+                )
             if batch and error is None and is_transactional(self._plan):
                 if offsets:
                     await self._producer.call("send_offsets_to_transaction", *offsets)
@@ -218,14 +233,14 @@ class BatchWriter(RecordSender):
             error = failure
         failures = ((partition, number, None, error) for partition, number in batch)
         for outcome in self._outcomes if error is None else failures:
-            self._settle(*outcome)
+            self._on_delivery(*outcome)
         self._outcomes.clear()
         if error is not None:
             await self.close()
         return error
 
     async def close(self) -> None:
-        """End the client."""
+        """Close the client."""
         sender = self._producer
         self._producer = None
         if sender is not None:

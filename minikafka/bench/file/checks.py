@@ -18,10 +18,10 @@ from minikafka.bench.experiment import (
     Experiment,
     ProducerPlan,
 )
-from minikafka.bench.figures import bounds_of, check_figure
+from minikafka.bench.figures import check_figure, parse_bounds
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
-from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at, nearest
+from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.core.base.placeholders import check_placeholders
 
@@ -49,21 +49,21 @@ def check_experiment(
         producer.name = producer.name or f"producer-{index + 1}"
         _check_client(experiment, producer, ("producers", index), is_virtual)
         _check_producer(experiment, producer, ("producers", index))
-        _add_names(names, [producer.name], ("producers", index))
+        _add_unique_client_ids(names, [producer.name], ("producers", index))
     for index, consumer in enumerate(experiment.consumers):
         _check_consumer(consumer, ("consumers", index))
         _check_client(experiment, consumer, ("consumers", index), is_virtual)
-        _check_results(experiment, consumer, ("consumers", index, "writes_to"))
-        _add_names(names, member_names(consumer), ("consumers", index))
+        _check_output_topic(experiment, consumer, ("consumers", index, "writes_to"))
+        _add_unique_client_ids(names, member_names(consumer), ("consumers", index))
     check_faults(experiment, aliases, names, is_virtual)
     if experiment.seconds is not None and experiment.warm_up >= experiment.seconds:
         raise BadValue(("warm_up",), "warm_up must be shorter than seconds")
     for title, figure in experiment.figures.items():
-        with mistakes_at(("figures", title)):
+        with attribute_errors_to(("figures", title)):
             check_figure(figure, experiment)
     for figure, bound in experiment.expect.items():
-        with mistakes_at(("expect", figure)):
-            bounds_of(bound)
+        with attribute_errors_to(("expect", figure)):
+            parse_bounds(bound)
             check_figure(figure, experiment)
 
 
@@ -76,7 +76,7 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
         if getattr(cluster, name):
             raise BadValue(("cluster", name), f"{name} does not work with processes = true")
     if cluster.bootstrap_servers is not None:
-        with mistakes_at(("cluster", "bootstrap_servers")):
+        with attribute_errors_to(("cluster", "bootstrap_servers")):
             parse_bootstrap_servers(cluster.bootstrap_servers)
         if cluster.schema_registry:
             message = "a running cluster gets no registry: put the address of yours into env"
@@ -103,7 +103,10 @@ def _check_client(
     experiment: Experiment, plan: ClientPlan, path: KeyPath, is_virtual: bool
 ) -> None:
     if plan.topic not in experiment.topics:
-        hint = nearest(plan.topic, experiment.topics) or f"; add the line [topics.{plan.topic}]"
+        hint = (
+            spelling_hint(plan.topic, experiment.topics)
+            or f"; add the line [topics.{plan.topic}]"
+        )
         raise BadValue((*path, "topic"), f"the file has no topic {plan.topic!r}{hint}")
     if plan.stop is not None and plan.stop <= plan.start:
         raise BadValue((*path, "stop"), "stop must be later than start")
@@ -121,26 +124,26 @@ def _check_client(
 def _check_program(experiment: Experiment, plan: ClientPlan, path: KeyPath) -> None:
     for key, texts in (("command", plan.command), ("env", plan.env.values())):
         for text in texts:
-            with mistakes_at((*path, key)):
+            with attribute_errors_to((*path, key)):
                 check_placeholders(text, key, foreign=key == "command", known=_PLACEHOLDERS)
                 if "{registry}" in text and not experiment.cluster.schema_registry:
                     raise ValueError("{registry} needs schema_registry = true in [cluster]")
     if not plan.command:
-        with mistakes_at((*path, "client")):
+        with attribute_errors_to((*path, "client")):
             check_installed(plan.client)
     for name in plan.config:
-        with mistakes_at((*path, "config", name)):
+        with attribute_errors_to((*path, "config", name)):
             check_setting(plan, name)
 
 
 def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -> None:
     count = experiment.topics[plan.topic].partitions
-    if any(each >= count for each in plan.partitions):
+    if any(partition >= count for partition in plan.partitions):
         raise BadValue(
             (*path, "partitions"), f"{plan.topic} has the partitions 0 to {count - 1}"
         )
     if plan.keys is not None:
-        with mistakes_at((*path, "keys")):
+        with attribute_errors_to((*path, "keys")):
             if plan.partitions:
                 raise ValueError("the keys decide on the partitions: remove keys or partitions")
             policy = experiment.cluster.config.get("log.cleanup.policy", "")
@@ -151,8 +154,8 @@ def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -
     plan.partitions = plan.partitions or list(range(count))
 
 
-def _check_results(experiment: Experiment, plan: ConsumerPlan, path: KeyPath) -> None:
-    """A result has the partition and the id of its record, so the topic must have no others."""
+def _check_output_topic(experiment: Experiment, plan: ConsumerPlan, path: KeyPath) -> None:
+    """Require a dedicated topic, because a result reuses its record's partition and id."""
     topics = experiment.topics
     name = plan.writes_to
     if name is None:
@@ -162,9 +165,11 @@ def _check_results(experiment: Experiment, plan: ConsumerPlan, path: KeyPath) ->
     if topics[name].partitions != topics[plan.topic].partitions:
         raise BadValue(path, f"{name} needs as many partitions as {plan.topic}")
     sources = {
-        (each.group, each.topic) for each in experiment.consumers if each.writes_to == name
+        (consumer.group, consumer.topic)
+        for consumer in experiment.consumers
+        if consumer.writes_to == name
     }
-    written = [plan.topic, *(each.topic for each in experiment.producers)]
+    written = [plan.topic, *(producer.topic for producer in experiment.producers)]
     if len(sources) > 1 or topics[name].records or name in written:
         raise BadValue(
             path, f"{name} gets other records, too: give {plan.group} a topic of its own"
@@ -175,11 +180,11 @@ def _check_consumer(plan: ConsumerPlan, path: KeyPath) -> None:
     if not plan.group:
         raise BadValue(path, 'this entry of consumers needs a line group = "…"')
     plan.name = plan.name or plan.group
-    with mistakes_at((*path, "commit")):
-        CommitPolicy.of(plan.commit)
+    with attribute_errors_to((*path, "commit")):
+        CommitPolicy.parse(plan.commit)
 
 
-def _add_names(names: list[str], more: list[str], path: KeyPath) -> None:
+def _add_unique_client_ids(names: list[str], more: list[str], path: KeyPath) -> None:
     for name in more:
         if name in names:
             raise BadValue(path, f'two clients have the id {name!r}: add a line name = "…"')

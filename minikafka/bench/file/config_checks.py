@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from minikafka.bench.experiment import ClusterPlan, Experiment
-from minikafka.bench.file.tables import BadValue, KeyPath, mistakes_at
+from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to
 from minikafka.core.base.config import (
     BROKER_KEYS,
     BrokerConfig,
@@ -32,7 +32,7 @@ def check_broker_configs(cluster: ClusterPlan) -> None:
             )
             raise BadValue(("cluster", "config", name), message)
         if not is_broker_config(name):
-            raise BadValue(("cluster", "config", name), _unknown_broker_config(name))
+            raise BadValue(("cluster", "config", name), _unknown_config_message(name))
     try:
         BrokerConfig.parse(1, cluster.config)
     except ValueError as error:
@@ -43,9 +43,9 @@ def check_broker_configs(cluster: ClusterPlan) -> None:
 def check_topic_configs(configs: Mapping[str, Any], path: KeyPath) -> None:
     """Raise `BadValue` if a topic cannot have one of these configs."""
     for name, value in configs.items():
-        with mistakes_at((*path, name)):
+        with attribute_errors_to((*path, name)):
             if name not in TOPIC_KEYS:
-                hint = _hint(nearest_topic_config(name))
+                hint = _format_suggestion(nearest_topic_config(name))
                 raise ValueError(f"a topic has no config {name!r}{hint}")
             LogConfig.resolve(BrokerConfig.parse(1, {}), {name: config_text(value)})
 
@@ -71,14 +71,14 @@ def check_config_change(
         fix = "set them with kafka-configs.sh before the run"
         raise BadValue((*path, "broker"), f"a run leaves your brokers' configs alone: {fix}")
     for name, value in configs.items():
-        with mistakes_at((*path, "config", name)):
+        with attribute_errors_to((*path, "config", name)):
             _check_dynamic_config(name, config_text(value))
 
 
 def _check_dynamic_config(name: str, text: str) -> None:
     key = BROKER_KEYS.get(name) or DYNAMIC_KEYS.get(name)
     if key is None and not is_broker_config(name):
-        raise ValueError(_unknown_broker_config(name))
+        raise ValueError(_unknown_config_message(name))
     # Reports repeat the value, so it must not be a password.
     if key is None or key.mode is UpdateMode.READ_ONLY or key.sensitive:
         raise ValueError(f"{name} cannot change during a run: move it to [cluster.config]")
@@ -89,9 +89,9 @@ def _check_dynamic_config(name: str, text: str) -> None:
     key.parse(text)
 
 
-def _unknown_broker_config(name: str) -> str:
-    return f"a broker has no config {name!r}{_hint(nearest_broker_config(name))}"
+def _unknown_config_message(name: str) -> str:
+    return f"a broker has no config {name!r}{_format_suggestion(nearest_broker_config(name))}"
 
 
-def _hint(name: str | None) -> str:
+def _format_suggestion(name: str | None) -> str:
     return "" if name is None else f"; did you mean {name}?"

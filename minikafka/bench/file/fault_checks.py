@@ -16,21 +16,21 @@ from minikafka.bench.fault_kinds import (
     ROLES,
     SIDES,
     ClusterCall,
-    broker_role,
-    is_of_client,
-    kind_on,
-    repair_of,
+    fault_class_for,
+    parse_broker_role,
+    repair_action_for,
+    targets_client,
 )
 from minikafka.bench.file.config_checks import check_config_change
 from minikafka.bench.file.tables import (
     BadValue,
     KeyPath,
-    flat,
-    mistakes_at,
-    nearest,
-    plain,
-    table_at,
-    value_of,
+    attribute_errors_to,
+    convert_value,
+    flatten_table,
+    normalize_word,
+    require_table,
+    spelling_hint,
 )
 from minikafka.cluster.cluster_config import first_id
 from minikafka.core.base.placeholders import check_placeholders
@@ -63,18 +63,18 @@ def check_faults(
         aliases: words of the file for brokers.
         clients: the ids of all clients.
     """
-    checks = _Checks(experiment, aliases, clients)
+    checks = _FaultChecker(experiment, aliases, clients)
     for name, topic in experiment.topics.items():
         if topic.brokers is not None:
-            topic.brokers = checks.brokers(topic.brokers, ("topics", name, "brokers"))
+            topic.brokers = checks.parse_brokers(topic.brokers, ("topics", name, "brokers"))
     for name in experiment.cluster.commands:
         if name not in FAULT_KINDS:
-            message = f"there is no fault {name!r}{nearest(name, FAULT_KINDS)}"
+            message = f"there is no fault {name!r}{spelling_hint(name, FAULT_KINDS)}"
             raise BadValue(("cluster", "commands", name), message)
     can_lose = is_virtual or experiment.cluster.bootstrap_servers is not None
     for index, step in enumerate(experiment.faults):
         if step.repeat != 0:
-            checks.step(step, ("faults", index))
+            checks.check_step(step, ("faults", index))
             if "loss" in step.arguments and not can_lose:
                 message = "links on sockets lose no packets: run with --virtual"
                 raise BadValue(("faults", index, "loss"), message)
@@ -85,71 +85,71 @@ def check_faults(
         raise BadValue(("rounds",), "a fault with at happens only once: use after in its place")
 
 
-class _Checks:
+class _FaultChecker:
     def __init__(
         self, experiment: Experiment, aliases: Mapping[str, Any], clients: Sequence[str]
     ) -> None:
         self._experiment = experiment
         self._aliases = aliases
         self._clients = clients
-        self._groups = [each.group for each in experiment.consumers]
+        self._groups = [plan.group for plan in experiment.consumers]
 
-    def step(self, step: FaultStep, path: KeyPath) -> None:
+    def check_step(self, step: FaultStep, path: KeyPath) -> None:
         known = [*FAULT_KINDS, "wait", "join"]
-        if plain(step.do) not in known:
-            hint = nearest(_SYNONYMS.get(plain(step.do), step.do), known)
+        if normalize_word(step.do) not in known:
+            hint = spelling_hint(_SYNONYMS.get(normalize_word(step.do), step.do), known)
             raise BadValue((*path, "do"), f"there is no fault {step.do!r}{hint}")
-        step.do = plain(step.do)
-        step.arguments = self._arguments(step, path)
+        step.do = normalize_word(step.do)
+        step.arguments = self._parse_arguments(step, path)
         if step.do in ("fail_next", "lose_response"):
-            self._rule(step, path)
+            self._check_request_fault(step, path)
         if step.do == "set_config":
             check_config_change(self._experiment, step.arguments, path)
-        self._times(step, path)
-        if step.do in FAULT_KINDS and not is_of_client(step):
-            with mistakes_at((*path, "do")):
-                kind_on(self._experiment.cluster, step.do)(
+        self._check_timing(step, path)
+        if step.do in FAULT_KINDS and not targets_client(step):
+            with attribute_errors_to((*path, "do")):
+                fault_class_for(self._experiment.cluster, step.do)(
                     **step.arguments
                 )  # checks its numbers
-        if not is_of_client(step) and step.do not in _BY_PROTOCOL:
-            self._on_this_cluster(step, path)
+        if not targets_client(step) and step.do not in _BY_PROTOCOL:
+            self._check_cluster_support(step, path)
 
-    def _arguments(self, step: FaultStep, path: KeyPath) -> dict[str, Any]:
+    def _parse_arguments(self, step: FaultStep, path: KeyPath) -> dict[str, Any]:
         types: dict[str, Any] = {"group": str} if step.do == "join" else {}
         required = list(types)
-        if step.do in CLIENT_FAULTS and "client" in map(plain, step.arguments):
+        if step.do in CLIENT_FAULTS and "client" in map(normalize_word, step.arguments):
             types = {"client": str}
             required = ["client"]
         elif step.do in FAULT_KINDS:
             fields = structs.fields(FAULT_KINDS[step.do])
-            types = {each.name: each.type for each in fields}
-            required = [each.name for each in fields if each.required]
-        found: dict[str, Any] = {}
+            types = {field.name: field.type for field in fields}
+            required = [field.name for field in fields if field.required]
+        arguments: dict[str, Any] = {}
         for key, value in step.arguments.items():
-            name = plain(key)
+            name = normalize_word(key)
             at = (*path, key)
             if name not in types:
-                hint = nearest(key, [*types, *_OWN_KEYS])
+                hint = spelling_hint(key, [*types, *_OWN_KEYS])
                 raise BadValue(at, f"{step.do} has no argument {key!r}{hint}")
             if name in BROKER_ARGUMENTS:
-                found[name] = self.brokers(value, at)
+                arguments[name] = self.parse_brokers(value, at)
             elif (step.do, name) == ("set_config", "config"):
-                found[name] = {
-                    config: value_of(given, bool | int | float | str, (*at, config))
-                    for config, given in flat(table_at(value, at)).items()
+                arguments[name] = {
+                    config: convert_value(given, bool | int | float | str, (*at, config))
+                    for config, given in flatten_table(require_table(value, at)).items()
                 }
             else:
-                found[name] = value_of(value, types[name], at)
+                arguments[name] = convert_value(value, types[name], at)
                 if name == "client" and step.do in CLIENT_FAULTS:
-                    found[name] = self._members(found[name], at)
+                    arguments[name] = self._resolve_clients(arguments[name], at)
                 else:
-                    self._exists(name, found[name], at)
+                    self._check_reference(name, arguments[name], at)
         for name in required:
-            if name not in found:
+            if name not in arguments:
                 raise BadValue((*path, "do"), f"{step.do} needs a line {name} = …")
-        return found
+        return arguments
 
-    def _exists(self, name: str, value: Any, path: KeyPath) -> None:
+    def _check_reference(self, name: str, value: Any, path: KeyPath) -> None:
         known = {
             "client": self._clients,
             "group": self._groups,
@@ -157,20 +157,22 @@ class _Checks:
         }
         names = known.get(name.removesuffix("_id"))
         if names is not None and value not in names and (name, value) != ("client_id", ""):
-            raise BadValue(path, f"the file has no {name} {value!r}{nearest(value, names)}")
+            raise BadValue(
+                path, f"the file has no {name} {value!r}{spelling_hint(value, names)}"
+            )
 
-    def _members(self, text: str, path: KeyPath) -> list[str]:
+    def _resolve_clients(self, text: str, path: KeyPath) -> list[str]:
         """Return the clients that a fault hits in turn: one, or "each of" a group."""
         group = text.removeprefix("each of ").strip()
-        self._exists("client" if group == text else "group", group, path)
-        plans = [each for each in self._experiment.consumers if each.group == group != text]
+        self._check_reference("client" if group == text else "group", group, path)
+        plans = [plan for plan in self._experiment.consumers if plan.group == group != text]
         return [name for plan in plans for name in member_names(plan)] or [text]
 
-    def _rule(self, step: FaultStep, path: KeyPath) -> None:
+    def _check_request_fault(self, step: FaultStep, path: KeyPath) -> None:
         from minikafka.broker.requests.fault_rule import FaultRule
 
         given = step.arguments
-        with mistakes_at((*path, "do")):
+        with attribute_errors_to((*path, "do")):
             rule = FaultRule(
                 given["api"], error=given.get("error", 1), times=given.get("times", 1)
             )
@@ -178,7 +180,7 @@ class _Checks:
             message = 'the run itself sends such requests: add a line client_id = "…"'
             raise BadValue((*path, "api"), message)
 
-    def brokers(self, value: Any, path: KeyPath) -> list[int | str]:
+    def parse_brokers(self, value: Any, path: KeyPath) -> list[int | str]:
         """Return the ids, roles and clients that a value names."""
         items = value if isinstance(value, list) else [value]
         if path[-1] in SIDES and CLIENTS in items and CLIENTS not in self._clients:
@@ -186,9 +188,11 @@ class _Checks:
         if not items or (path[-1] == "to" and len(items) > 1):
             raise BadValue(path, f"{path[-1]} must name one broker")
         may_be_each = path[-1] in ("broker", "to") and len(items) == 1
-        return [self._broker(each, path, path[-1] == "to", may_be_each) for each in items]
+        return [self._parse_broker(item, path, path[-1] == "to", may_be_each) for item in items]
 
-    def _broker(self, given: Any, path: KeyPath, is_one: bool, may_be_each: bool) -> int | str:
+    def _parse_broker(
+        self, given: Any, path: KeyPath, is_one: bool, may_be_each: bool
+    ) -> int | str:
         value = self._aliases.get(given, given) if isinstance(given, str) else given
         if value is not given:
             path = ("aliases", given)
@@ -197,7 +201,7 @@ class _Checks:
         if text.isdecimal() and text.isascii():
             first = first_id(cluster.config)
             added = sum(
-                plain(s.do) == "add_broker" and s.repeat != 0 and (s.repeat or 1)
+                normalize_word(s.do) == "add_broker" and s.repeat != 0 and (s.repeat or 1)
                 for s in self._experiment.faults
             )
             last = first + cluster.brokers + added * self._experiment.rounds - 1
@@ -209,28 +213,28 @@ class _Checks:
         if path[-1] in SIDES and text in self._clients:
             return text
         topics = self._experiment.topics
-        places = [f"{name}-{n}" for name in topics for n in range(topics[name].partitions)]
-        found = broker_role(text)
-        if found is not None and found.of in topics and topics[found.of].partitions == 1:
-            found = found._replace(of=f"{found.of}-0")
-        subjects = {role: places if role.endswith(" of") else [""] for role in ROLES}
+        partitions = [f"{name}-{n}" for name in topics for n in range(topics[name].partitions)]
+        parsed = parse_broker_role(text)
+        if parsed is not None and parsed.of in topics and topics[parsed.of].partitions == 1:
+            parsed = parsed._replace(of=f"{parsed.of}-0")
+        subjects = {role: partitions if role.endswith(" of") else [""] for role in ROLES}
         subjects["coordinator of"] = self._groups
         # Only the metadata of a running cluster has its racks.
-        is_unseen = found is not None and found.of and cluster.bootstrap_servers is not None
-        subjects["rack"] = [found.of] if found and is_unseen else cluster.racks or []
-        if found is None or found.of not in subjects[found.role]:
+        is_unseen = parsed is not None and parsed.of and cluster.bootstrap_servers is not None
+        subjects["rack"] = [parsed.of] if parsed and is_unseen else cluster.racks or []
+        if parsed is None or parsed.of not in subjects[parsed.role]:
             words = [f"{role} {of}".strip() for role in ROLES for of in subjects[role][:20]]
             clients = [CLIENTS, *self._clients] if path[-1] in SIDES else []
-            hint = nearest(text, [*words, *self._aliases, *clients])
+            hint = spelling_hint(text, [*words, *self._aliases, *clients])
             raise BadValue(
-                path, f"{text!r} names no broker{' or client' * bool(clients)}{hint}"
+                path, f"{text!r} names no broker{' or client' if clients else ''}{hint}"
             )
-        if (is_one and found.role in _SEVERAL) or (found.role == "each" and not may_be_each):
+        if (is_one and parsed.role in _SEVERAL) or (parsed.role == "each" and not may_be_each):
             fix = "name one broker" if is_one else "it works only alone, as broker or to"
             raise BadValue(path, f"{path[-1]} cannot be {text!r}: {fix}")
-        return " ".join(found).strip()
+        return " ".join(parsed).strip()
 
-    def _times(self, step: FaultStep, path: KeyPath) -> None:
+    def _check_timing(self, step: FaultStep, path: KeyPath) -> None:
         end = self._experiment.seconds
         problems = (
             ("after", None not in (step.at, step.after), "use either at or after"),
@@ -251,7 +255,7 @@ class _Checks:
                 step.seconds is not None
                 and step.until is None
                 and step.do != "wait"
-                and repair_of(step.do) is None,
+                and repair_action_for(step.do) is None,
                 f"{step.do} has no end: remove seconds",
             ),
         )
@@ -259,7 +263,7 @@ class _Checks:
             if is_wrong:
                 raise BadValue((*path, key), message)
 
-    def _on_this_cluster(self, step: FaultStep, path: KeyPath) -> None:
+    def _check_cluster_support(self, step: FaultStep, path: KeyPath) -> None:
         cluster = self._experiment.cluster
         given = [name for name in step.arguments if name != "broker"]
         needed = "schema_registry" if "schema_registry" in step.do else _NEEDS.get(step.do)
@@ -275,13 +279,13 @@ class _Checks:
             raise BadValue((*path, "do"), message)
         if cluster.bootstrap_servers is None:
             return
-        for name in filter(None, (step.do, repair_of(step.do))):
+        for name in filter(None, (step.do, repair_action_for(step.do))):
             if name not in cluster.commands:
                 example = f'{name} = "docker … kafka-{{broker}}"'
                 message = f"{step.do} needs a command: add {example} to [cluster.commands]"
                 raise BadValue((*path, "do"), message)
             fields = FAULT_KINDS[name].__struct_fields__
-            with mistakes_at(("cluster", "commands", name)):
+            with attribute_errors_to(("cluster", "commands", name)):
                 check_placeholders(cluster.commands[name], name, known=fields, foreign=True)
         for name in given:
             if f"{{{name}}}" not in cluster.commands[step.do]:

@@ -19,12 +19,12 @@ from minikafka.bench.file.tables import (
     FLAT_TABLES,
     BadValue,
     KeyPath,
-    experiment_of,
-    flat,
-    line_of,
-    nearest,
-    plain,
-    table_at,
+    find_key_line,
+    flatten_table,
+    normalize_word,
+    parse_experiment,
+    require_table,
+    spelling_hint,
 )
 
 FILE_CHARACTERS_MAX = 200_000
@@ -45,10 +45,10 @@ class SweepRow(Struct):
     experiment: Experiment
 
 
-def typed_value(text: str) -> Any:
+def parse_set_value(text: str) -> Any:
     """Return the value of `--set`: a value of TOML, or else the text.
 
-    >>> typed_value("5"), typed_value("all"), typed_value('[1, "all"]')
+    >>> parse_set_value("5"), parse_set_value("all"), parse_set_value('[1, "all"]')
     (5, 'all', [1, 'all'])
     """
     try:
@@ -74,21 +74,21 @@ def read_sweep(
         tables = _Tables(tomllib.loads(text), {})
     except (tomllib.TOMLDecodeError, RecursionError) as error:
         raise ValueError(f"{file} is not valid TOML: {error}") from None
-    with tables.named_mistakes(text, file):
-        sweep = tables.take_sweep(changes)
+    with tables.locate_errors(text, file):
+        sweep = tables.resolve_sweep(changes)
     rows = []
     for values in product(*sweep.values()):
         settings = dict(zip(sweep, values, strict=True))
         row = _Tables(deepcopy(tables.data), dict(tables.origins))
-        with row.named_mistakes(text, file):
+        with row.locate_errors(text, file):
             for key, value in settings.items():
-                row.change(key, value, row.origins.get(("sweep", key), ("sweep", key)))
+                row.apply_override(key, value, row.origins.get(("sweep", key), ("sweep", key)))
             for key, value in changes.items():  # they also win over a choice
                 if not key.startswith(("sweep.", "choices.")) and key not in sweep:
-                    row.change(key, value, f"--set {key}")
-            experiment = experiment_of(row.data)
+                    row.apply_override(key, value, f"--set {key}")
+            experiment = parse_experiment(row.data)
             experiment.folder = str(file.absolute().parent)
-            aliases = table_at(row.data.get("aliases", {}), ("aliases",))
+            aliases = require_table(row.data.get("aliases", {}), ("aliases",))
             try:
                 check_experiment(experiment, aliases, is_virtual=is_virtual)
             except NeedsAiokafka as mistake:
@@ -118,28 +118,32 @@ class _Tables:
     """The tables of a file, and the origin of each value that was changed."""
 
     def __init__(self, data: dict[str, Any], origins: dict[KeyPath, _Origin]) -> None:
-        self.data = {plain(key): value for key, value in data.items()}
-        self.origins = origins | {(plain(key),): (key,) for key in data if plain(key) != key}
+        self.data = {normalize_word(key): value for key, value in data.items()}
+        self.origins = origins | {
+            (normalize_word(key),): (key,) for key in data if normalize_word(key) != key
+        }
 
     @contextmanager
-    def named_mistakes(self, text: str, file: Path) -> Iterator[None]:
+    def locate_errors(self, text: str, file: Path) -> Iterator[None]:
         """Turn a `BadValue` into a ValueError with its line or option."""
         try:
             yield
         except BadValue as mistake:
             origin: _Origin = mistake.path
             for length in range(len(mistake.path), 0, -1):
-                if (found := self.origins.get(mistake.path[:length])) is not None:
-                    origin = found if isinstance(found, str) else found + mistake.path[length:]
+                if (source := self.origins.get(mistake.path[:length])) is not None:
+                    origin = (
+                        source if isinstance(source, str) else source + mistake.path[length:]
+                    )
                     break
             if not isinstance(origin, str):
-                line = line_of(text, origin)
+                line = find_key_line(text, origin)
                 origin = str(file) if line is None else f"{file}, line {line}"
             raise ValueError(f"{origin}: {mistake}") from None
 
-    def take_sweep(self, changes: Mapping[str, Any]) -> dict[str, list[Any]]:
+    def resolve_sweep(self, changes: Mapping[str, Any]) -> dict[str, list[Any]]:
         """Return the values of each key of the sweep. A key that is set has one value."""
-        sweep = flat(table_at(self.data.get("sweep", {}), ("sweep",)))
+        sweep = flatten_table(require_table(self.data.get("sweep", {}), ("sweep",)))
         for key, value in changes.items():
             name = key.removeprefix("sweep.")
             if key.startswith("choices.") and key.count(".") > 1:
@@ -164,34 +168,43 @@ class _Tables:
                 raise BadValue(("choices", name), message)
         return sweep
 
-    def change(self, key: str, value: Any, origin: _Origin) -> None:
+    def apply_override(self, key: str, value: Any, origin: _Origin) -> None:
         """Set the value of a dotted key, or all values of a choice."""
         try:
             if key not in self._choices():
-                self._set(self.data, (), key.split("."), value, origin)
+                self._set_nested_value(self.data, (), key.split("."), value, origin)
                 return
-            options = table_at(self._choices()[key], ("choices", key))
-            name = next((each for each in options if plain(each) == plain(value)), None)
+            options = require_table(self._choices()[key], ("choices", key))
+            name = next(
+                (
+                    option
+                    for option in options
+                    if normalize_word(option) == normalize_word(value)
+                ),
+                None,
+            )
             if name is None:
-                raise BadValue((), f"{key} has no choice {value!r}{nearest(value, options)}")
+                raise BadValue(
+                    (), f"{key} has no choice {value!r}{spelling_hint(value, options)}"
+                )
         except BadValue as mistake:
             self.origins[("",)] = origin
             raise BadValue(mistake.path or ("",), str(mistake)) from None
         path = ("choices", key, name)
-        for inner, each in flat(table_at(options[name], path)).items():
+        for inner, inner_value in flatten_table(require_table(options[name], path)).items():
             if inner in self._choices():
                 raise BadValue((*path, inner), "a choice cannot name another choice")
-            self.change(inner, each, (*path, inner))
+            self.apply_override(inner, inner_value, (*path, inner))
 
     def _choices(self) -> dict[str, Any]:
-        return table_at(self.data.setdefault("choices", {}), ("choices",))
+        return require_table(self.data.setdefault("choices", {}), ("choices",))
 
-    def _set(
+    def _set_nested_value(
         self, table: Any, path: KeyPath, keys: Sequence[str], value: Any, origin: _Origin
     ) -> None:
-        table = table_at(table, path)
+        table = require_table(table, path)
         if path and path[-1] in FLAT_TABLES and path[:-1] != ("topics",):
-            whole = flat(table)
+            whole = flatten_table(table)
             table.clear()
             table.update(whole)
             keys = [".".join(keys)]
@@ -203,24 +216,26 @@ class _Tables:
         if key not in table:
             self.origins[(*path, key)] = origin
         inner = table.setdefault(key, [] if key in _LISTS and not path else {})
-        places: list[tuple[Any, Sequence[str]]] = []
+        entries: list[tuple[Any, Sequence[str]]] = []
         if not path and (key in _LISTS or key == "topics"):
-            places = _entries(key, inner, rest)
-        for place, remaining in places:
-            self._set(inner[place], (key, place), remaining, value, origin)
-        if not places:
-            self._set(inner, (*path, key), rest, value, origin)
+            entries = _select_entries(key, inner, rest)
+        for entry_key, remaining in entries:
+            self._set_nested_value(inner[entry_key], (key, entry_key), remaining, value, origin)
+        if not entries:
+            self._set_nested_value(inner, (*path, key), rest, value, origin)
 
 
-def _entries(name: str, entries: Any, keys: Sequence[str]) -> list[tuple[Any, Sequence[str]]]:
+def _select_entries(
+    name: str, entries: Any, keys: Sequence[str]
+) -> list[tuple[Any, Sequence[str]]]:
     """Return the entries that a key means, and its rest: one by name or number, or else all."""
     names: dict[str, Any] = {}
     if isinstance(entries, dict) and name == "topics":
-        names = {each: each for each in entries}
+        names = {topic: topic for topic in entries}
     elif isinstance(entries, list):
         for index, entry in enumerate(entries):
             names[str(index + 1)] = index
-            names[str(table_at(entry, (name, index)).get("name", index + 1))] = index
+            names[str(require_table(entry, (name, index)).get("name", index + 1))] = index
     for length in range(len(keys) - 1, 0, -1):
         if (first := ".".join(keys[:length])) in names:
             return [(names[first], keys[length:])]
@@ -228,5 +243,5 @@ def _entries(name: str, entries: Any, keys: Sequence[str]) -> list[tuple[Any, Se
     if name == "topics" and not is_field and keys[1] in TopicPlan.__struct_fields__:
         return []  # a new topic
     if not is_field or not names:
-        raise BadValue((), f"{name} has no entry {keys[0]!r}{nearest(keys[0], names)}")
-    return [(place, keys) for place in dict.fromkeys(names.values())]
+        raise BadValue((), f"{name} has no entry {keys[0]!r}{spelling_hint(keys[0], names)}")
+    return [(entry_key, keys) for entry_key in dict.fromkeys(names.values())]

@@ -56,7 +56,7 @@ class BadValue(ValueError):
 
 
 @contextmanager
-def mistakes_at(path: KeyPath) -> Iterator[None]:
+def attribute_errors_to(path: KeyPath) -> Iterator[None]:
     """Turn the error of a check into a `BadValue` of this key."""
     try:
         yield
@@ -64,10 +64,10 @@ def mistakes_at(path: KeyPath) -> Iterator[None]:
         raise BadValue(path, str(error)) from None
 
 
-def nearest(given: object, known: Iterable[str]) -> str:
+def spelling_hint(given: object, known: Iterable[str]) -> str:
     """Return the end of a message: the nearest known word, or else all of them.
 
-    >>> nearest("rat", ["rate", "topic"]), nearest("x", ["rate", "topic"])
+    >>> spelling_hint("rat", ["rate", "topic"]), spelling_hint("x", ["rate", "topic"])
     ('; did you mean rate?', '; use rate or topic')
     """
     words = list(known)
@@ -75,37 +75,37 @@ def nearest(given: object, known: Iterable[str]) -> str:
     return did_you_mean(given, words) or choice
 
 
-def line_of(text: str, path: KeyPath) -> int | None:
+def find_key_line(text: str, path: KeyPath) -> int | None:
     """Return the line of a key in valid TOML, or that of the nearest table around it.
 
     `tomllib` keeps no positions. So this looks for the shortest beginning that has the key.
 
-    >>> line_of("a = 1\\n[[b]]\\n[[b]]\\nc = [\\n1,\\n]", ("b", 1, "c"))
+    >>> find_key_line("a = 1\\n[[b]]\\n[[b]]\\nc = [\\n1,\\n]", ("b", 1, "c"))
     4
     """
     lines = text.split("\n")
 
-    def parsed(count: int) -> tuple[int, dict[str, Any]]:
-        """Return the beginning that ends with the statement in line `count`, and its length."""
+    def parse_first_lines(count: int) -> tuple[int, dict[str, Any]]:
+        """Return `count` and the parsed lines, or 0 and {} if they are not valid TOML."""
         try:
             return count, tomllib.loads("\n".join(lines[:count]))
         except tomllib.TOMLDecodeError:
             return 0, {}
 
-    def depth(count: int) -> int:
-        whole = (parsed(each) for each in range(count, len(lines) + 1))
-        return _depth(next(data for length, data in whole if length), path)
+    def key_depth_at_line(count: int) -> int:
+        whole = (parse_first_lines(line) for line in range(count, len(lines) + 1))
+        return _count_existing_keys(next(data for length, data in whole if length), path)
 
-    deepest = depth(len(lines))
+    deepest = key_depth_at_line(len(lines))
     if not deepest:
         return None
-    first = 1 + bisect_left(range(1, len(lines) + 1), deepest, key=depth)
-    last = next(each for each in range(first, len(lines) + 1) if parsed(each)[0])
+    first = 1 + bisect_left(range(1, len(lines) + 1), deepest, key=key_depth_at_line)
+    last = next(line for line in range(first, len(lines) + 1) if parse_first_lines(line)[0])
     key = re.compile(rf"(?<![\w.]){re.escape(str(path[deepest - 1]))}\W?\s*=", re.IGNORECASE)
-    return next((each for each in range(first, last + 1) if key.search(lines[each - 1])), first)
+    return next((line for line in range(first, last + 1) if key.search(lines[line - 1])), first)
 
 
-def _depth(data: Any, path: KeyPath) -> int:
+def _count_existing_keys(data: Any, path: KeyPath) -> int:
     """Return how many keys of the path exist. A key with dots may be written without quotes."""
     for done, key in enumerate(path):
         if isinstance(key, int):
@@ -120,134 +120,153 @@ def _depth(data: Any, path: KeyPath) -> int:
     return len(path)
 
 
-def plain(word: object) -> str:
-    """Return a word without the differences in how people type it."""
+def normalize_word(word: object) -> str:
+    """Return a word in lower case, with underscores for spaces and hyphens."""
     return "_".join(str(word).lower().replace("-", " ").replace("_", " ").split())
 
 
-def table_at(data: object, path: KeyPath) -> dict[str, Any]:
+def require_table(data: object, path: KeyPath) -> dict[str, Any]:
     """Return a table; raise `BadValue` for another value."""
     if not isinstance(data, dict):
-        name = ".".join(each for each in path if isinstance(each, str))
+        name = ".".join(key for key in path if isinstance(key, str))
         raise BadValue(path, f"{name} must be a table: write [{name}], and its keys below")
     return data
 
 
-def flat(table: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a table without tables in it. TOML makes them of dotted keys without quotes.
+def flatten_table(table: Mapping[str, Any]) -> dict[str, Any]:
+    """Flatten nested tables, which TOML creates for unquoted dotted keys.
 
-    >>> flat({"linger": {"ms": 5}})
+    >>> flatten_table({"linger": {"ms": 5}})
     {'linger.ms': 5}
     """
-    found: dict[str, Any] = {}
+    flattened: dict[str, Any] = {}
     for key, value in table.items():
-        inner = flat(value) if isinstance(value, dict) and value else {"": value}
-        found |= {f"{key}.{name}" if name else key: each for name, each in inner.items()}
-    return found
+        inner = flatten_table(value) if isinstance(value, dict) and value else {"": value}
+        flattened |= {f"{key}.{name}" if name else key: leaf for name, leaf in inner.items()}
+    return flattened
 
 
-def experiment_of(data: Mapping[str, Any]) -> Experiment:
+def parse_experiment(data: Mapping[str, Any]) -> Experiment:
     """Return the experiment of a file's tables; raise `BadValue`."""
     parts = ("cluster", "topics", "producers", "consumers", "faults")
     simple = {key: value for key, value in data.items() if key not in (*parts, *_OUTSIDE)}
-    experiment = _struct(Experiment, simple, (), hidden=("folder",), others=_OUTSIDE)
-    experiment.cluster = _struct(ClusterPlan, data.get("cluster", {}), ("cluster",))
-    for name, topic in table_at(data.get("topics", {}), ("topics",)).items():
-        experiment.topics[name] = _struct(TopicPlan, topic, ("topics", name))
-    for path, entry in _entries(data, "producers"):
-        experiment.producers.append(_struct(ProducerPlan, _of_client(entry, path), path))
-    for path, entry in _entries(data, "consumers"):
-        experiment.consumers.append(_struct(ConsumerPlan, _of_client(entry, path), path))
-    for path, entry in _entries(data, "faults"):
-        own = {key: entry[key] for key in entry if plain(key) in FaultStep.__struct_fields__}
-        if plain(entry.get("do")) == "drop_idle":
+    experiment = _parse_struct(Experiment, simple, (), hidden=("folder",), others=_OUTSIDE)
+    experiment.cluster = _parse_struct(ClusterPlan, data.get("cluster", {}), ("cluster",))
+    for name, topic in require_table(data.get("topics", {}), ("topics",)).items():
+        experiment.topics[name] = _parse_struct(TopicPlan, topic, ("topics", name))
+    for path, entry in _array_of_tables(data, "producers"):
+        experiment.producers.append(
+            _parse_struct(ProducerPlan, _check_client_keys(entry, path), path)
+        )
+    for path, entry in _array_of_tables(data, "consumers"):
+        experiment.consumers.append(
+            _parse_struct(ConsumerPlan, _check_client_keys(entry, path), path)
+        )
+    for path, entry in _array_of_tables(data, "faults"):
+        own = {
+            key: entry[key]
+            for key in entry
+            if normalize_word(key) in FaultStep.__struct_fields__
+        }
+        if normalize_word(entry.get("do")) == "drop_idle":
             own.pop("after", None)  # its method has an argument of this name
-        step = _struct(FaultStep, own, path, hidden=("arguments",))
+        step = _parse_struct(FaultStep, own, path, hidden=("arguments",))
         step.arguments = {key: value for key, value in entry.items() if key not in own}
         experiment.faults.append(step)
     return experiment
 
 
-def value_of(value: Any, kind: Any, path: KeyPath) -> Any:
+def convert_value(value: Any, kind: Any, path: KeyPath) -> Any:
     """Return a value in the type of its key; raise `BadValue`."""
     info = inspect.type_info(kind)
     types = info.types if isinstance(info, inspect.UnionType) else (info,)
     words = [
-        str(w) for each in types if isinstance(each, inspect.LiteralType) for w in each.values
+        str(w)
+        for member in types
+        if isinstance(member, inspect.LiteralType)
+        for w in member.values
     ]
     if isinstance(value, str):
-        value = next((word for word in words if plain(word) == plain(value)), value)
+        value = next(
+            (word for word in words if normalize_word(word) == normalize_word(value)), value
+        )
     try:
         return msgspec.convert(value, kind, strict=False)
     except msgspec.ValidationError:
         if words:
-            message = f"{path[-1]} cannot be {value!r}{nearest(value, words)}"
+            message = f"{path[-1]} cannot be {value!r}{spelling_hint(value, words)}"
             raise BadValue(path, message) from None
-        raise BadValue(path, f"{path[-1]} must be {_wanted(info)}, not {value!r}") from None
+        raise BadValue(
+            path, f"{path[-1]} must be {_describe_type(info)}, not {value!r}"
+        ) from None
 
 
-def _entries(data: Mapping[str, Any], name: str) -> list[tuple[KeyPath, dict[str, Any]]]:
+def _array_of_tables(
+    data: Mapping[str, Any], name: str
+) -> list[tuple[KeyPath, dict[str, Any]]]:
     entries = data.get(name, [])
-    if not isinstance(entries, list) or not all(isinstance(each, dict) for each in entries):
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise BadValue((name,), f"{name} must be a list of tables: write [[{name}]] above each")
     return [((name, index), entry) for index, entry in enumerate(entries)]
 
 
-def _of_client(entry: dict[str, Any], path: KeyPath) -> dict[str, Any]:
-    has_command = any(plain(key) == "command" for key in entry)
+def _check_client_keys(entry: dict[str, Any], path: KeyPath) -> dict[str, Any]:
+    has_command = any(normalize_word(key) == "command" for key in entry)
     for key in entry:
-        if has_command and plain(key) in _OF_LIBRARIES:
+        if has_command and normalize_word(key) in _OF_LIBRARIES:
             raise BadValue(
                 (*path, key), f"{key} has no effect on a command: remove one of both"
             )
-        if not has_command and plain(key) == "env":
+        if not has_command and normalize_word(key) == "env":
             raise BadValue((*path, key), "env has an effect only on a command: remove it")
     return entry
 
 
-def _struct(
+def _parse_struct(
     kind: type[S],
     data: object,
     path: KeyPath,
     hidden: Iterable[str] = (),
     others: Iterable[str] = (),
 ) -> S:
-    fields = {each.name: each for each in structs.fields(kind) if each.name not in hidden}
+    fields = {field.name: field for field in structs.fields(kind) if field.name not in hidden}
     values = {}
-    for key, value in table_at(data, path).items():
-        found = fields.get(plain(key))
+    for key, value in require_table(data, path).items():
+        field = fields.get(normalize_word(key))
         at = (*path, key)
-        if found is None:
+        if field is None:
             raise BadValue(
-                at, f"there is no key {key!r} here{nearest(key, [*fields, *others])}"
+                at, f"there is no key {key!r} here{spelling_hint(key, [*fields, *others])}"
             )
-        if found.name in FLAT_TABLES:
-            of_each = found.type.__args__[1]
-            values[found.name] = {
-                name: value_of(_text(each, of_each), of_each, (*at, name))
-                for name, each in flat(table_at(value, at)).items()
+        if field.name in FLAT_TABLES:
+            value_type = field.type.__args__[1]
+            values[field.name] = {
+                name: convert_value(
+                    _coerce_number_to_text(item, value_type), value_type, (*at, name)
+                )
+                for name, item in flatten_table(require_table(value, at)).items()
             }
         else:
-            values[found.name] = value_of(value, found.type, at)
-    for found in fields.values():
-        if found.required and found.name not in values:
-            raise BadValue(path, f'this entry of {path[0]} needs a line {found.name} = "…"')
+            values[field.name] = convert_value(value, field.type, at)
+    for field in fields.values():
+        if field.required and field.name not in values:
+            raise BadValue(path, f'this entry of {path[0]} needs a line {field.name} = "…"')
     return kind(**values)
 
 
-def _text(value: object, kind: object) -> object:
+def _coerce_number_to_text(value: object, kind: object) -> object:
     """Let a number stand for its text, as in `env = { PORT = 80 }`."""
     return str(value) if kind is str and type(value) in (int, float) else value
 
 
-def _wanted(info: inspect.Type) -> str:
+def _describe_type(info: inspect.Type) -> str:
     if isinstance(info, inspect.UnionType):
-        types = (each for each in info.types if not isinstance(each, inspect.NoneType))
-        return format_list(map(_wanted, types), "or")
+        types = (member for member in info.types if not isinstance(member, inspect.NoneType))
+        return format_list(map(_describe_type, types), "or")
     if isinstance(info, inspect.TupleType) or getattr(info, "max_length", None) == 2:
         return "two such numbers in [ ]"
     if isinstance(info, inspect.ListType | inspect.VarTupleType):
-        return f"a list in [ ] of which each item is {_wanted(info.item_type)}"
+        return f"a list in [ ] of which each item is {_describe_type(info.item_type)}"
     words = _WORDS.get(type(info), "another value")
     if isinstance(info, inspect.IntType | inspect.FloatType) and info.le is not None:
         least = f"from {info.ge:,} to" if info.gt is None else f"above {info.gt} and at most"

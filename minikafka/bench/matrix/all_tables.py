@@ -62,18 +62,18 @@ def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[
             raise ValueError(f"there is no fault {name!r}: choose from {', '.join(faults)}")
     chosen = [row for table in TABLES for row in table.rows]
     for text in rows:
-        if not any(_has(row, text) for row in chosen):
-            raise ValueError(f"no row has {text!r}: {_hint(text)}")
+        if not any(_row_matches(row, text) for row in chosen):
+            raise ValueError(f"no row has {text!r}: {_unmatched_row_hint(text)}")
     if rows:
-        chosen = [row for row in chosen if any(_has(row, text) for text in rows)]
-    found = [
+        chosen = [row for row in chosen if any(_row_matches(row, text) for text in rows)]
+    selected = [
         cell
         for cell in cells
         if cell.row in chosen and (not columns or cell.column.name in columns)
     ]
-    if not found:
+    if not selected:
         raise ValueError("these rows do not have these faults: they are in different tables")
-    return found
+    return selected
 
 
 def run_numbered(
@@ -111,7 +111,7 @@ def run_cell(cell: Cell, seed: int) -> Report:
     )
 
 
-def _has(row: Row, text: str) -> bool:
+def _row_matches(row: Row, text: str) -> bool:
     """Return True if this is the row's name, or the row has all these settings."""
     if text == row.name:
         return True
@@ -122,7 +122,7 @@ def _has(row: Row, text: str) -> bool:
     )
 
 
-def _hint(text: str) -> str:
+def _unmatched_row_hint(text: str) -> str:
     """Return a hint for settings that match no row."""
     known: dict[str, dict[str, None]] = {}
     for table in TABLES:

@@ -15,7 +15,7 @@ from minikafka.bench.matrix.producer_cell import (
     REPLICAS,
     TOPIC,
     ProducerRun,
-    producer_loss,
+    explain_producer_loss,
 )
 from minikafka.bench.matrix.table import Column, MatrixTable
 from minikafka.broker.requests.fault_rule import FaultRule
@@ -32,65 +32,65 @@ _PAUSE_S = 2.6
 """Longer than a broker's session, and shorter than a producer waits for a response."""
 
 
-async def _nothing(run: ProducerRun) -> None:
+async def _run_without_fault(run: ProducerRun) -> None:
     await sleep(2.0)
 
 
-async def _restart(run: ProducerRun) -> None:
-    await run.unreplicated_record()
+async def _restart_leader(run: ProducerRun) -> None:
+    await run.wait_for_unreplicated_record()
     run.add_step("broker 2, the leader, shuts down cleanly")
     await run.leader.stop()
     run.leader.restart()
     await sleep(_SETTLED_S)
 
 
-async def _kill(run: ProducerRun) -> None:
-    await run.unreplicated_record()
+async def _kill_leader(run: ProducerRun) -> None:
+    await run.wait_for_unreplicated_record()
     run.add_step("broker 2, the leader, is killed")
     run.leader.crash("kill")
     await sleep(_SETTLED_S)
 
 
-async def _power_loss(run: ProducerRun) -> None:
-    await run.unreplicated_record()
+async def _cut_leader_power(run: ProducerRun) -> None:
+    await run.wait_for_unreplicated_record()
     run.add_step("broker 2, the leader, loses power")
     run.leader.crash("power")
     await sleep(_SETTLED_S)
 
 
-async def _cut_follower(run: ProducerRun) -> None:
-    await run.some_time()
+async def _isolate_follower(run: ProducerRun) -> None:
+    await run.sleep_random_time()
     run.add_step("broker 3, a follower, is cut off")
-    run.cut(run.followers[0])
+    run.isolate(run.followers[0])
     await sleep(_SETTLED_S)
 
 
-async def _cut_leader(run: ProducerRun) -> None:
-    await run.some_time()
+async def _isolate_leader(run: ProducerRun) -> None:
+    await run.sleep_random_time()
     run.add_step(
         "broker 2, the leader, is cut off from all other brokers, but not from the producer"
     )
-    run.cut(run.leader)
+    run.isolate(run.leader)
     await sleep(_SETTLED_S)
 
 
-async def _leave_leader_alone(run: ProducerRun) -> None:
+async def _shrink_isr_to_leader(run: ProducerRun) -> None:
     """Cut the followers off, and let the leader write as the only in-sync replica."""
     await sleep(_HISTORY_S)
-    await run.some_time()
+    await run.sleep_random_time()
     run.add_step("both followers are cut off")
     for follower in run.followers:
-        run.cut(follower)
+        run.isolate(follower)
     cluster = run.simulation.cluster
     await run.simulation.wait_until(
         lambda: cluster.describe(TOPIC, 0).isr == {run.leader.id}, 15.0
     )
     run.add_step("broker 2, the leader, is the only in-sync replica")
-    await run.some_time()
+    await run.sleep_random_time()
 
 
 async def _lose_last_replica(run: ProducerRun) -> None:
-    await _leave_leader_alone(run)
+    await _shrink_isr_to_leader(run)
     run.add_step("broker 2 is lost for good, and the followers are connected again")
     run.leader.crash("power")
     run.simulation.network.heal()
@@ -98,7 +98,7 @@ async def _lose_last_replica(run: ProducerRun) -> None:
 
 
 async def _cut_power_of_last_replica(run: ProducerRun) -> None:
-    await _leave_leader_alone(run)
+    await _shrink_isr_to_leader(run)
     run.add_step("broker 2 loses power")
     run.leader.crash("power")
     await sleep(0.5)
@@ -112,7 +112,7 @@ async def _cut_power_of_last_replica(run: ProducerRun) -> None:
 
 async def _lose_responses(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
-        await run.some_time()
+        await run.sleep_random_time()
         run.add_step("the connection breaks after a write, before the response")
         run.simulation.cluster.lose_response("Produce", topic=TOPIC)
     await sleep(1.0)
@@ -120,22 +120,22 @@ async def _lose_responses(run: ProducerRun) -> None:
 
 async def _refuse_batch(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
-        await run.some_time()
+        await run.sleep_random_time()
         run.add_step("the leader refuses one of several batches with an error that passes")
         rule = FaultRule("Produce", error="NOT_LEADER_OR_FOLLOWER", times=1)
         run.simulation.cluster.faults.add(rule)
     await sleep(1.0)
 
 
-async def _pause(run: ProducerRun) -> None:
-    await run.some_time()
+async def _pause_leader(run: ProducerRun) -> None:
+    await run.sleep_random_time()
     run.add_step("broker 2, the leader, stands still for longer than its session")
     run.leader.pause(_PAUSE_S)
     await sleep(_PAUSE_S + _SETTLED_S)
 
 
 async def _cut_all_power(run: ProducerRun) -> None:
-    await run.some_time()
+    await run.sleep_random_time()
     run.add_step("all replicas lose power at once")
     for broker in (run.leader, *run.followers):
         broker.crash("power")
@@ -146,30 +146,32 @@ async def _cut_all_power(run: ProducerRun) -> None:
     await sleep(_SETTLED_S)
 
 
-async def _two_down(run: ProducerRun) -> None:
-    await run.unreplicated_record()
+async def _kill_two_replicas(run: ProducerRun) -> None:
+    await run.wait_for_unreplicated_record()
     run.add_step("broker 2, the leader, and broker 3 are killed")
     run.leader.crash("kill")
     run.followers[0].crash("kill")
     await sleep(_SETTLED_S)
 
 
-async def _no_controller(run: ProducerRun) -> None:
-    await run.some_time()
+async def _kill_controller(run: ProducerRun) -> None:
+    await run.sleep_random_time()
     run.add_step("the controller is killed")
     run.controller.crash("kill")
     await sleep(_SETTLED_S)
 
 
 _FAULTS = (
-    Column("leader-killed", "The leader's process is killed", _kill),
-    Column("leader-power-loss", "The leader's machine loses power", _power_loss),
+    Column("leader-killed", "The leader's process is killed", _kill_leader),
+    Column("leader-power-loss", "The leader's machine loses power", _cut_leader_power),
     Column(
         "leader-cut-off",
         "The leader is cut off from the other brokers; producers still reach it",
-        _cut_leader,
+        _isolate_leader,
     ),
-    Column("leader-paused", "The leader stands still for longer than its session", _pause),
+    Column(
+        "leader-paused", "The leader stands still for longer than its session", _pause_leader
+    ),
     Column(
         "last-replica-lost",
         "Both followers are cut off, then the leader is lost for good",
@@ -188,14 +190,14 @@ _FAULTS = (
     ),
     Column("batch-refused", "One of several batches gets an error that passes", _refuse_batch),
     Column("all-power-loss", "All replicas lose power at once", _cut_all_power),
-    Column("none", "No fault", _nothing, main=False),
-    Column("leader-restarted", "The leader is restarted cleanly", _restart, main=False),
-    Column("follower-cut-off", "One follower is cut off", _cut_follower, main=False),
-    Column("two-killed", "Two of the three replicas are down", _two_down, main=False),
-    Column("controller-killed", "The controller is down", _no_controller, main=False),
+    Column("none", "No fault", _run_without_fault, main=False),
+    Column("leader-restarted", "The leader is restarted cleanly", _restart_leader, main=False),
+    Column("follower-cut-off", "One follower is cut off", _isolate_follower, main=False),
+    Column("two-killed", "Two of the three replicas are down", _kill_two_replicas, main=False),
+    Column("controller-killed", "The controller is down", _kill_controller, main=False),
 )
 """All columns, in the order of the page."""
 _OPTIONS = {"brokers": len(REPLICAS) + 1, "voters": 1, "config": BROKER_CONFIG}
 PRODUCERS = MatrixTable(
-    "Producer and topic", PRODUCER_ROWS, _FAULTS, ProducerRun, _OPTIONS, producer_loss
+    "Producer and topic", PRODUCER_ROWS, _FAULTS, ProducerRun, _OPTIONS, explain_producer_loss
 )

@@ -92,7 +92,7 @@ class _Billing(CellRun):
         self.tasks.append(host.start(lambda: _Process(self, name).run()))
         return host
 
-    async def some_orders(self) -> None:
+    async def wait_for_some_orders(self) -> None:
         """Wait until the application has begun, and then for a random time."""
         await self.simulation.wait_until(lambda: self.last_step_s > 0)
         await asyncio.sleep(self.draws.uniform(0, _COUNT * _WORK_S / 2))
@@ -117,8 +117,8 @@ class _Process:
         while True:
             try:
                 await self._auto_commit()
-                found = await self._consumer.getmany(timeout_ms=100, max_records=_AT_ONCE)
-                for records in found.values():
+                batches = await self._consumer.getmany(timeout_ms=100, max_records=_AT_ONCE)
+                for records in batches.values():
                     await work(self, records)
             except ClientError:  # the process has lost its membership, and joins again
                 self._polled = None
@@ -149,31 +149,31 @@ class _Process:
         await self._consumer.start()
         if billing.commit == "automatic-other-thread":
             host = billing.simulation.host(self._name)
-            billing.tasks.append(host.spawn(self._process_waiting()))
+            billing.tasks.append(host.spawn(self._process_queue()))
 
     # --- orders of work ----------------------------------------------------------------------
 
-    async def commit_first(self, records: Sequence[Any]) -> None:
+    async def commit_then_process(self, records: Sequence[Any]) -> None:
         """Commit the offsets of a poll, then process its records."""
         await self._commit(records[-1])
         await self._process(records)
 
-    async def commit_last(self, records: Sequence[Any]) -> None:
+    async def process_then_commit(self, records: Sequence[Any]) -> None:
         """Process the records of a poll, then commit their offsets."""
         await self._process(records)
         await self._commit(records[-1])
 
-    async def commit_later(self, records: Sequence[Any]) -> None:
+    async def process_with_auto_commit(self, records: Sequence[Any]) -> None:
         """Process the records of a poll; a later poll commits their offsets."""
         self._polled = records[-1]
         await self._process(records)
 
-    async def process_elsewhere(self, records: Sequence[Any]) -> None:
+    async def process_in_background(self, records: Sequence[Any]) -> None:
         """Pass records to another task; a later poll commits their offsets."""
         self._polled = records[-1]
         self._waiting.put_nowait(records)
 
-    async def transact(self, records: Sequence[Any]) -> None:
+    async def process_in_transaction(self, records: Sequence[Any]) -> None:
         """Write the results and the offset in one transaction."""
         values = []
         for record in records:
@@ -190,7 +190,7 @@ class _Process:
         await self._producer.end(committed=True)
         self._billing.last_step_s = self._billing.simulation.now
 
-    async def _process_waiting(self) -> None:
+    async def _process_queue(self) -> None:
         while True:
             await self._process(await self._waiting.get())
 
@@ -204,7 +204,9 @@ class _Process:
         """Commit the offsets of earlier polls, as a poll of the Java consumer does."""
         now_s = self._billing.simulation.now
         if self._polled is not None and now_s - self._committed_s >= _AUTO_COMMIT_S:
-            self._committed_s, newest, self._polled = now_s, self._polled, None
+            self._committed_s = now_s
+            newest = self._polled
+            self._polled = None
             await self._commit(newest)
 
     async def _commit(self, record: Any) -> None:
@@ -212,11 +214,11 @@ class _Process:
 
 
 _ORDERS_OF_WORK = {
-    "first": _Process.commit_first,
-    "last": _Process.commit_last,
-    "automatic": _Process.commit_later,
-    "automatic-other-thread": _Process.process_elsewhere,
-    "transaction": _Process.transact,
+    "first": _Process.commit_then_process,
+    "last": _Process.process_then_commit,
+    "automatic": _Process.process_with_auto_commit,
+    "automatic-other-thread": _Process.process_in_background,
+    "transaction": _Process.process_in_transaction,
 }
 
 _ROWS = (
@@ -232,18 +234,18 @@ _ROWS = (
 )
 
 
-async def _kill(billing: _Billing) -> None:
+async def _kill_consumer(billing: _Billing) -> None:
     host = billing.start("billing")
-    await billing.some_orders()
+    await billing.wait_for_some_orders()
     billing.add_step("the application is killed, and started again")
     host.crash()
     await asyncio.sleep(0.2)
     host.restart()
 
 
-async def _pause(billing: _Billing) -> None:
+async def _pause_consumer(billing: _Billing) -> None:
     host = billing.start("billing")
-    await billing.some_orders()
+    await billing.wait_for_some_orders()
     billing.add_step(
         "the application stands still for longer than its session, and another starts"
     )
@@ -254,12 +256,12 @@ async def _pause(billing: _Billing) -> None:
 
 
 _FAULTS = (
-    Column("consumer-killed", "The application is killed and started again", _kill),
+    Column("consumer-killed", "The application is killed and started again", _kill_consumer),
     Column(
         "consumer-paused",
         "The application stands still for longer than its session; another one takes over, and "
         "then the first one continues",
-        _pause,
+        _pause_consumer,
     ),
 )
 

@@ -66,17 +66,17 @@ _END = """\
 """
 
 
-def page(results: Sequence[CellResult]) -> str:
+def render_page(results: Sequence[CellResult]) -> str:
     """Return the page with the results of all cells."""
     least = min(result.runs for result in results)
     parts = [_BEGIN.format(runs=f"Each cell ran with at least {least} seeds.")]
     for table in dict.fromkeys(result.cell.table for result in results):
         shown = [result for result in results if result.cell.table == table]
-        parts += _section(table, shown)
+        parts += _render_section(table, shown)
     return "\n".join([*parts, _END])
 
 
-def grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[str]]]:
+def results_grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[str]]]:
     """Return the results of one table as its column titles and its rows."""
     columns = list(dict.fromkeys(result.cell.column.name for result in results))
     rows: dict[str, dict[str, str]] = {}
@@ -89,48 +89,54 @@ def grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[str]]]:
     )
 
 
-def _section(table: MatrixTable, results: Sequence[CellResult]) -> list[str]:
+def _render_section(table: MatrixTable, results: Sequence[CellResult]) -> list[str]:
     """Return the parts of the page for one table."""
     main = [result for result in results if result.cell.main]
     rare_columns = [
-        each for each in results if each.cell.row.main and not each.cell.column.main
+        result for result in results if result.cell.row.main and not result.cell.column.main
     ]
-    rare_rows = [each for each in results if not each.cell.row.main]
-    parts = [f"## {table.title}\n", _markdown(main), _faults(main)]
+    rare_rows = [result for result in results if not result.cell.row.main]
+    parts = [f"## {table.title}\n", _render_markdown_table(main), _render_fault_legend(main)]
     if rare_columns:
-        parts += ["### Further faults\n", _markdown(rare_columns), _faults(rare_columns)]
+        parts += [
+            "### Further faults\n",
+            _render_markdown_table(rare_columns),
+            _render_fault_legend(rare_columns),
+        ]
     if rare_rows:
-        parts += ["### Further settings\n", _markdown(rare_rows)]
-    reasons = _reasons(results)
+        parts += ["### Further settings\n", _render_markdown_table(rare_rows)]
+    reasons = _render_loss_reasons(results)
     if reasons:
         parts += ["### Why records are lost\n", reasons]
     return parts
 
 
-def _markdown(results: Sequence[CellResult]) -> str:
-    columns, rows = grid(results)
+def _render_markdown_table(results: Sequence[CellResult]) -> str:
+    columns, rows = results_grid(results)
     lines = [columns, ["---"] * len(columns), *rows]
     return "".join(f"| {' | '.join(line)} |\n" for line in lines)
 
 
-def _faults(results: Sequence[CellResult]) -> str:
+def _render_fault_legend(results: Sequence[CellResult]) -> str:
     """Explain the columns."""
-    columns = {each.cell.column.name: each.cell.column.title for each in results}
+    columns = {result.cell.column.name: result.cell.column.title for result in results}
     return "".join(f"- `{name}`: {title}\n" for name, title in columns.items())
 
 
-def _reasons(results: Sequence[CellResult]) -> str:
+def _render_loss_reasons(results: Sequence[CellResult]) -> str:
     """Return a table with the reason for each loss; empty if there is none."""
     lines: dict[tuple[str, str], list[str]] = {}
     table_rows = results[0].cell.table.rows
     for fault in dict.fromkeys(result.cell.column.name for result in results):
-        found: dict[str, list[Row]] = {}
+        rows_by_reason: dict[str, list[Row]] = {}
         for result in results:
             if result.cell.column.name == fault and "L" in result.first_seeds:
                 reason = result.cell.table.reason(result.cell.row, fault)
-                found.setdefault(reason, []).append(result.cell.row)
-        for reason, group in found.items():
-            settings = _common(group, table_rows) or "<br>".join(row.title for row in group)
+                rows_by_reason.setdefault(reason, []).append(result.cell.row)
+        for reason, group in rows_by_reason.items():
+            settings = _describe_shared_settings(group, table_rows) or "<br>".join(
+                row.title for row in group
+            )
             lines.setdefault((settings, reason), []).append(f"`{fault}`")
     if not lines:
         return ""
@@ -140,12 +146,12 @@ def _reasons(results: Sequence[CellResult]) -> str:
     )
 
 
-def _common(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
+def _describe_shared_settings(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
     """Return the fewest settings that select exactly the rows of a group, or None."""
     if len(group) == 1:
         return group[0].title
 
-    def selected(items: Iterable[tuple[str, str]]) -> int:
+    def count_matching_rows(items: Iterable[tuple[str, str]]) -> int:
         return sum(all(item in row.settings.items() for item in items) for row in rows)
 
     shared = [
@@ -153,16 +159,16 @@ def _common(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
         for item in group[0].settings.items()
         if all(item in row.settings.items() for row in group)
     ]
-    if selected(shared) != len(group):
-        return _alternatives(group, rows)
+    if count_matching_rows(shared) != len(group):
+        return _describe_by_one_setting(group, rows)
     for item in reversed(shared):
         fewer = [other for other in shared if other != item]
-        if selected(fewer) == len(group):
+        if count_matching_rows(fewer) == len(group):
             shared = fewer
     return ", ".join(f"`{key}={value}`" for key, value in shared) or "all"
 
 
-def _alternatives(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
+def _describe_by_one_setting(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
     """Return the values of one setting that only the rows of a group have, or None."""
     for key in group[0].settings:
         values = dict.fromkeys(row.settings[key] for row in group)

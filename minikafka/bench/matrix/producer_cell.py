@@ -61,24 +61,24 @@ class ProducerRun(CellRun):
         self._producer = producer = await self._new_producer()
         host = simulation.host("producer")
         sending = host.spawn(producer.run())
-        writing = host.spawn(self._write())
+        writing = host.spawn(self._produce_bursts())
         watching = simulation.loop.create_task(self._watch_leader())
         await fault.cause(self)
         if simulation.now - producer.last_success_s > _FRESH_S or self._leader_id() is None:
             self.outcome.add("U")
         writing.cancel()
-        await self._repair(fault)
+        await self._repair_cluster(fault)
         host.crash()
         sending.cancel()
         watching.cancel()
         if self._leader_id() is not None:  # the records of an offline partition are not lost
-            self._count()
+            self._count_outcomes()
 
-    async def some_time(self) -> None:
+    async def sleep_random_time(self) -> None:
         """Let the producer write for a while, until a random moment."""
         await asyncio.sleep(self.draws.uniform(0.5, 1.0))
 
-    async def unreplicated_record(self) -> None:
+    async def wait_for_unreplicated_record(self) -> None:
         """Delay the followers by about 0.1 s, as under load, and wait for the next success.
 
         The producer has then just reported a record as written. With acks=0 and acks=1, no
@@ -86,15 +86,15 @@ class ProducerRun(CellRun):
         """
         for follower in self.followers:
             self.simulation.network.set_link(self.leader.host, follower.host, latency=_LAG_S)
-        await self.some_time()
+        await self.sleep_random_time()
         before_s = self._producer.last_success_s
         while self._producer.last_success_s == before_s:  # noqa: ASYNC110 - in virtual time
             await asyncio.sleep(_SUCCESS_POLL_S)
 
-    def cut(self, one: BrokerHost) -> None:
+    def isolate(self, broker: BrokerHost) -> None:
         """Cut the links between a broker and all other brokers."""
-        others = [other.host for other in self.simulation.brokers if other is not one]
-        self.simulation.network.partition(one.host, others)
+        others = [other.host for other in self.simulation.brokers if other is not broker]
+        self.simulation.network.partition(broker.host, others)
 
     async def _new_producer(self) -> RetryingProducer:
         simulation = self.simulation
@@ -109,7 +109,7 @@ class ProducerRun(CellRun):
             producer_id=producer_id,
         )
 
-    async def _write(self) -> None:
+    async def _produce_bursts(self) -> None:
         """Produce records, several at a time."""
         number = 0
         while True:
@@ -129,16 +129,16 @@ class ProducerRun(CellRun):
                 known = leader
             await asyncio.sleep(_LEADER_POLL_S)
 
-    async def _repair(self, fault: Column) -> None:
+    async def _repair_cluster(self, fault: Column) -> None:
         """Repair everything, and wait until every record has a result."""
         self.simulation.network.heal()
         for broker in self.simulation.brokers:
             if not broker.up and not (fault.gone and broker is self.leader):
                 broker.restart()
         if not fault.gone or self._leader_id() is not None:
-            await self.simulation.wait_until(self._is_settled, _REPAIRED_S)
+            await self.simulation.wait_until(self._is_fully_replicated, _REPAIRED_S)
 
-    def _count(self) -> None:
+    def _count_outcomes(self) -> None:
         """Count the outcomes, and add the story of the record with the worst one."""
         outcome = self.outcome
         records = self.simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")
@@ -152,7 +152,7 @@ class ProducerRun(CellRun):
             where = f"at offset {' and '.join(offsets)}" if offsets else "not there"
             self.add_step(f"in the end, {name} is {where}")
 
-    def _is_settled(self) -> bool:
+    def _is_fully_replicated(self) -> bool:
         """Return True if every record has a result, and consumers can read the whole log."""
         state = self.simulation.cluster.describe(TOPIC, 0)
         leader = state.replica_states.get(state.leader)
@@ -163,7 +163,7 @@ class ProducerRun(CellRun):
         return self.simulation.cluster.leader(TOPIC, 0)
 
 
-def _row(
+def _make_row(
     acks: int | str,
     min_isr: int,
     expected: str,
@@ -203,10 +203,12 @@ def _row(
 # Columns: killed, power, cut off, paused; last replica lost, or back first; response lost, batch
 # refused; all lose power; no fault; restarted, follower cut off, two killed, no controller.
 PRODUCER_ROWS = (
-    _row(0, 1, "L L L L  U L  L L  L .  L . l .", main=True),
-    _row(1, 1, "Ldr Ldr Ldr Ldr  U Ldr  Dr Rd  Ldr .  ldr . ldr .", main=True),
-    _row(1, 1, "Ldr Ldr Ldr Ldr  Ldr Ldr  Dr Rd  Ldr .  ldr . ldr .", unclean=True, main=True),
-    _row(
+    _make_row(0, 1, "L L L L  U L  L L  L .  L . l .", main=True),
+    _make_row(1, 1, "Ldr Ldr Ldr Ldr  U Ldr  Dr Rd  Ldr .  ldr . ldr .", main=True),
+    _make_row(
+        1, 1, "Ldr Ldr Ldr Ldr  Ldr Ldr  Dr Rd  Ldr .  ldr . ldr .", unclean=True, main=True
+    ),
+    _make_row(
         "all",
         1,
         ". . . .  U L  . .  L .  . . . .",
@@ -214,11 +216,11 @@ PRODUCER_ROWS = (
         main=True,
         note="the defaults",
     ),
-    _row(
+    _make_row(
         "all", 1, ". . . .  Ld Ld  . .  Ld .  . . . .", unclean=True, idempotent=True, main=True
     ),
-    _row("all", 1, "dr dr dr dr  U Ldr  Dr Rd  Ldr .  dr dr dr .", main=True),
-    _row(
+    _make_row("all", 1, "dr dr dr dr  U Ldr  Dr Rd  Ldr .  dr dr dr .", main=True),
+    _make_row(
         "all",
         2,
         ". . . .  . .  . .  L .  . . U .",
@@ -226,16 +228,18 @@ PRODUCER_ROWS = (
         main=True,
         note="the safest",
     ),
-    _row("all", 2, ". . . .  U L  . .  L .  . . U .", idempotent=True, elr=False, main=True),
-    _row("all", 2, "dr dr dr dr  dr dr  Dr Rd  Ldr .  dr dr Udr .", main=True),
-    _row(0, 1, "L L L L  L L  L L  L .  L . l .", unclean=True),
-    _row(1, 2, "Ldr Ldr Ldr Ldr  Ldr Ldr  Dr Rd  Ldr .  ldr . ldr ."),
-    _row("all", 1, "dr dr dr dr  Ldr Ldr  Dr Rd  Ldr .  dr dr dr .", unclean=True),
-    _row("all", 2, ". . . .  . Ld  . .  Ld .  . . U .", unclean=True, idempotent=True),
-    _row(
+    _make_row(
+        "all", 2, ". . . .  U L  . .  L .  . . U .", idempotent=True, elr=False, main=True
+    ),
+    _make_row("all", 2, "dr dr dr dr  dr dr  Dr Rd  Ldr .  dr dr Udr .", main=True),
+    _make_row(0, 1, "L L L L  L L  L L  L .  L . l .", unclean=True),
+    _make_row(1, 2, "Ldr Ldr Ldr Ldr  Ldr Ldr  Dr Rd  Ldr .  ldr . ldr ."),
+    _make_row("all", 1, "dr dr dr dr  Ldr Ldr  Dr Rd  Ldr .  dr dr dr .", unclean=True),
+    _make_row("all", 2, ". . . .  . Ld  . .  Ld .  . . U .", unclean=True, idempotent=True),
+    _make_row(
         "all", 2, ". . . .  ld Ld  . .  Ld .  . . U .", unclean=True, idempotent=True, elr=False
     ),
-    _row("all", 2, "dr dr dr dr  dr Ldr  Dr Rd  Ldr .  dr dr Udr .", unclean=True),
+    _make_row("all", 2, "dr dr dr dr  dr Ldr  Dr Rd  Ldr .  dr dr Udr .", unclean=True),
 )
 """All rows, in the order of the page; of similar ones, the nearest to the defaults first."""
 
@@ -272,7 +276,7 @@ _REASONS: dict[str, dict[str, str]] = {
 }
 
 
-def producer_loss(row: Row, fault: str) -> str:
+def explain_producer_loss(row: Row, fault: str) -> str:
     """Return why records are lost; empty if they are not."""
     acks = row.settings[ACKS]
     min_isr = int(row.settings[MIN_ISR])

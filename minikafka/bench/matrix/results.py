@@ -55,27 +55,31 @@ class CellResult:
         return "".join(letter for letter in LETTERS if letter in self.first_seeds)
 
     @property
-    def missing(self) -> str:
+    def missing_letters(self) -> str:
         """The letters that must appear in some run and have not."""
-        return "".join(each for each in self.cell.required if each not in self.first_seeds)
+        return "".join(
+            letter for letter in self.cell.required if letter not in self.first_seeds
+        )
 
     def problems(self) -> list[str]:
         """Return how the runs contradict Kafka's rules; empty if they do not."""
         name = f"{self.cell.row.title}; {self.cell.column.name}"
-        found = []
+        problems = []
         if self.errors:
             seed, why = min(self.errors.items())
-            found.append(f"{name}: {_runs(len(self.errors))} failed, first seed {seed}: {why}")
-        found += [
+            problems.append(
+                f"{name}: {_format_run_count(len(self.errors))} failed, first seed {seed}: {why}"
+            )
+        problems += [
             f"{name}: {PHRASES[letter]} with seed {self.first_seeds[letter]}, which Kafka rules out"
             for letter in self.first_seeds
             if letter not in self.cell.expected.upper()
         ]
-        found += [
-            f"{name}: no run shows that {PHRASES[letter]}, and some must ({_runs(self.runs)})"
-            for letter in self.missing
+        problems += [
+            f"{name}: no run shows that {PHRASES[letter]}, and some must ({_format_run_count(self.runs)})"
+            for letter in self.missing_letters
         ]
-        return found
+        return problems
 
     def as_dict(self) -> dict[str, Any]:
         """Return the result as it is printed with --json."""
@@ -97,8 +101,8 @@ class CellResult:
 def results_text(results: Iterable[CellResult]) -> str:
     """Return results as JSON, a line for each cell, for `results_from_text`."""
     lines = [
-        json.dumps([*each.cell.key, each.runs, each.first_seeds, each.counts])
-        for each in results
+        json.dumps([*result.cell.key, result.runs, result.first_seeds, result.counts])
+        for result in results
     ]
     return "[\n" + ",\n".join(lines) + "\n]\n"
 
@@ -115,28 +119,28 @@ def letters_with_seeds(result: CellResult) -> str:
     """Return e.g. `L₀ D₂`: the letters, each with the first seed that shows it."""
     if not result.runs:
         return "?"
-    found = [
+    labels = [
         letter + str(result.first_seeds[letter]).translate(_SUBSCRIPTS)
         for letter in result.letters
     ]
-    return " ".join(found) or "–"
+    return " ".join(labels) or "–"
 
 
-def sentence(result: CellResult) -> str:
+def summarize_cell(result: CellResult) -> str:
     """Return the result of a cell in one sentence."""
     title = result.cell.row.title
     column = result.cell.column.title
     begin = f"{title}. {column}:"
     if not result.letters:
-        return f"{begin} nothing is lost, duplicated or reordered in {_runs(result.runs)}."
+        return f"{begin} nothing is lost, duplicated or reordered in {_format_run_count(result.runs)}."
     shown = [
-        f"{PHRASES[letter]} (in {result.counts[letter]} of {_runs(result.runs)})"
+        f"{PHRASES[letter]} (in {result.counts[letter]} of {_format_run_count(result.runs)})"
         for letter in result.letters
     ]
     return f"{begin} {format_list(shown)}."
 
 
-def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
+def describe_run(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
     """Return the story of one run as lines.
 
     Args:
@@ -146,7 +150,7 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
     for at_s, text in outcome["story"]:
         lines.append(f"{at_s:8.3f} s  {text}")
     counts = outcome["counts"]
-    found = [
+    phrases = [
         PHRASES[letter]
         if letter in "TU"
         else f"{format_count(counts[letter], 'record')} {LETTERS[letter]}"
@@ -154,11 +158,11 @@ def run_text(cell: Cell, outcome: Mapping[str, Any]) -> list[str]:
         if letter in counts
     ]
     lines.append(
-        f"Result: {format_list(found) if found else 'all records are there, once, in order'}"
+        f"Result: {format_list(phrases) if phrases else 'all records are there, once, in order'}"
     )
     reason = cell.table.reason(cell.row, cell.column.name)
     return [*lines, f"Why: {reason}"] if "L" in counts and reason else lines
 
 
-def _runs(count: int) -> str:
+def _format_run_count(count: int) -> str:
     return format_count(count, "run")

@@ -167,12 +167,12 @@ class RetryingProducer:
         The Java client asks the broker with the fewest requests in flight, which is not the one
         that has just failed.
         """
-        others = [each for each in self._bootstrap if each != self._asked]
+        others = [address for address in self._bootstrap if address != self._asked]
         self._asked = others[self._draws.randrange(len(others))]
         cluster = RemoteCluster([self._asked], CONNECT_S)
         try:
-            found = await cluster.topic(self._topic)
-            leader = cluster.brokers.get(found.partitions[0].leader)
+            topic = await cluster.topic(self._topic)
+            leader = cluster.brokers.get(topic.partitions[0].leader)
             if leader is not None:
                 known = self._links.get(leader.broker_id)
                 if known is None or known.is_closed:
@@ -211,13 +211,17 @@ class RetryingProducer:
         )
         link.send(ApiKey.PRODUCE, _VERSION, request)
         if not self._acks:
-            self._succeeded(batch, "the producer sends {} and does not wait for a response")
+            self._record_success(
+                batch, "the producer sends {} and does not wait for a response"
+            )
             return
         self._in_flight.append(batch)
         batch.link = link
-        self._loop.call_later(REQUEST_TIMEOUT_S, self._expire, link, batch, batch.attempts)
+        self._loop.call_later(
+            REQUEST_TIMEOUT_S, self._time_out_request, link, batch, batch.attempts
+        )
 
-    def _expire(self, link: ClientConnection, batch: _Batch, attempt: int) -> None:
+    def _time_out_request(self, link: ClientConnection, batch: _Batch, attempt: int) -> None:
         """Close the connection if the response is late, as the Java client does."""
         if batch in self._in_flight and batch.attempts == attempt and not link.is_closed:
             link.stream.transport.abort()
@@ -227,13 +231,13 @@ class RetryingProducer:
         try:
             while True:
                 result = (await link.response()).topics[0].partitions[0]
-                oldest = next(each for each in self._in_flight if each.link is link)
-                self._answered(link, oldest, result)
+                oldest = next(batch for batch in self._in_flight if batch.link is link)
+                self._handle_response(link, oldest, result)
         except ConnectionLost:
-            for batch in [each for each in self._in_flight if each.link is link]:
-                self._answered(link, batch, None)
+            for batch in [batch for batch in self._in_flight if batch.link is link]:
+                self._handle_response(link, batch, None)
 
-    def _answered(
+    def _handle_response(
         self, link: ClientConnection, batch: _Batch, result: ProducePartitionResult | None
     ) -> None:
         self._in_flight.remove(batch)
@@ -243,10 +247,12 @@ class RetryingProducer:
             self._acknowledged = max(self._acknowledged, batch.sequence)
             offset = result.base_offset
             news = f"written {{}} at offset {offset}" if offset >= 0 else "{} already"
-            self._succeeded(batch, f"a broker reports that it has {news}")
+            self._record_success(batch, f"a broker reports that it has {news}")
             return
         if batch.attempts <= _FAILURES_MAX:
-            self._add_step(batch, f"{{}} failed with {code.name}: the producer sends it again")
+            self._add_story_step(
+                batch, f"{{}} failed with {code.name}: the producer sends it again"
+            )
         backoff_s = min(RETRY_S * 2 ** (batch.attempts - 1), RETRY_S_MAX)
         batch.retry_at_s = self._loop.time() + backoff_s
         self._requeue(batch)
@@ -256,12 +262,12 @@ class RetryingProducer:
         elif not link.is_closed and code != ErrorCode.NOT_ENOUGH_REPLICAS:
             self._leader = -1  # the leader may have changed
 
-    def _succeeded(self, batch: _Batch, step: str) -> None:
+    def _record_success(self, batch: _Batch, step: str) -> None:
         self.last_success_s = self._loop.time()
         self.written.append(batch.number)
-        self._add_step(batch, step)
+        self._add_story_step(batch, step)
 
-    def _add_step(self, batch: _Batch, text: str) -> None:
+    def _add_story_step(self, batch: _Batch, text: str) -> None:
         """Add a line to the story of a record; `{}` stands for its name."""
         line = self._loop.time(), text.format(order_name(batch.number))
         self.stories[batch.number].append(line)
@@ -269,17 +275,17 @@ class RetryingProducer:
     def _requeue(self, batch: _Batch) -> None:
         self._queue.appendleft(batch)
         if batch.sequence >= 0:
-            retried = [each for each in self._queue if each.sequence >= 0]
-            new = [each for each in self._queue if each.sequence < 0]
-            retried.sort(key=lambda each: each.sequence)
+            retried = [queued for queued in self._queue if queued.sequence >= 0]
+            new = [queued for queued in self._queue if queued.sequence < 0]
+            retried.sort(key=lambda queued: queued.sequence)
             self._queue = deque([*retried, *new])
 
     def _bump_epoch(self) -> None:
         """Number all batches without a result from 0, in the next epoch."""
         self._epoch += 1
         self._acknowledged = -1
-        numbered = [*self._in_flight, *(each for each in self._queue if each.sequence >= 0)]
-        numbered.sort(key=lambda each: each.sequence)
+        numbered = [*self._in_flight, *(batch for batch in self._queue if batch.sequence >= 0)]
+        numbered.sort(key=lambda batch: batch.sequence)
         for sequence, batch in enumerate(numbered):
             batch.sequence = sequence
         self._next_sequence = len(numbered)

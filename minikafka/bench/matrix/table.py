@@ -103,7 +103,7 @@ class CellOutcome:
             log.add([(offset, 0, number)])
             if log.reordered[0] > len(reordered):
                 reordered.append(number)
-        lost = NumberRanges(range(each, each + 1) for each in promised) - log.numbers[0]
+        lost = NumberRanges(range(number, number + 1) for number in promised) - log.numbers[0]
         numbers = {"L": chain(*lost), "D": chain(*log.copies[0]), "R": iter(reordered)}
         for letter in letters:
             for number in numbers[letter]:

@@ -50,7 +50,7 @@ class _Bank(CellRun):
         await simulation.cluster.create_topic(TOPIC, partitions=2)
         await fault.cause(self)
         simulation.calm()
-        await simulation.wait_until(lambda: _is_readable(simulation), _READABLE_S)
+        await simulation.wait_until(lambda: _has_no_open_transaction(simulation), _READABLE_S)
         isolation = cast("Isolation", self.settings["isolation.level"])
         records = simulation.cluster.records(TOPIC, isolation=isolation)
         values = [(record.value or b"").decode() for record in records]
@@ -66,13 +66,13 @@ class _Bank(CellRun):
             parts = [value for value in values if value.startswith(f"{shown}:")]
             self.add_step(f"the consumer gets {' and '.join(parts) or f'nothing of {shown}'}")
 
-    async def producer(self) -> OwnProducer:
+    async def start_producer(self) -> OwnProducer:
         """Start a producer with the application's transactional id."""
         servers = self.simulation.bootstrap_servers
         version = int(self.settings["transaction.version"])
-        made = OwnProducer(servers, APPLICATION, [TOPIC], self.draws, version)
-        await made.begin(_TIMEOUT_MS)
-        return made
+        producer = OwnProducer(servers, APPLICATION, [TOPIC], self.draws, version)
+        await producer.begin(_TIMEOUT_MS)
+        return producer
 
     async def debit(self, producer: OwnProducer) -> str:
         """Begin a transaction with its first record; return its name."""
@@ -89,18 +89,20 @@ class _Bank(CellRun):
         value = f"{name}:{('debit', 'credit')[partition]}".encode()
         await producer.send(producer.make(TopicPartition(TOPIC, partition), [value]))
 
-    async def end(self, producer: OwnProducer, name: str, *, committed: bool) -> Shape:
+    async def end_transaction(
+        self, producer: OwnProducer, name: str, *, committed: bool
+    ) -> Shape:
         """Commit or abort a transaction; return the request."""
-        asked = await producer.end(committed=committed)
+        request = await producer.end(committed=committed)
         self.decisions[name] = committed
         self.add_step(f"the producer {'commits' if committed else 'aborts'} {name}")
-        return asked
+        return request
 
     async def transfer(self, producer: OwnProducer) -> Shape:
         """Write and commit a whole transaction; return the last request."""
         name = await self.debit(producer)
         await self.credit(producer, name)
-        return await self.end(producer, name, committed=True)
+        return await self.end_transaction(producer, name, committed=True)
 
     async def continue_aborted(self, producer: OwnProducer, name: str) -> None:
         """Try to complete a transaction that the coordinator must have aborted."""
@@ -108,10 +110,10 @@ class _Bank(CellRun):
         with suppress(KafkaError):
             await self.credit(producer, name)
         with suppress(KafkaError):
-            await self.end(producer, name, committed=True)
+            await self.end_transaction(producer, name, committed=True)
 
 
-def _is_readable(simulation: Simulation) -> bool:
+def _has_no_open_transaction(simulation: Simulation) -> bool:
     """Return True if no open transaction hides records."""
     states = [simulation.cluster.describe(TOPIC, partition) for partition in (0, 1)]
     leaders = [state.replica_states.get(state.leader) for state in states]
@@ -121,20 +123,20 @@ def _is_readable(simulation: Simulation) -> bool:
     )
 
 
-async def _late_commit(bank: _Bank) -> None:
-    producer = await bank.producer()
-    asked = await bank.transfer(producer)
+async def _repeat_commit_request(bank: _Bank) -> None:
+    producer = await bank.start_producer()
+    request = await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"the commit request arrives a second time, during {name}")
     with suppress(KafkaError, ConnectionLost):
-        await producer.ask_again(asked)
+        await producer.ask_again(request)
     await bank.credit(producer, name)
-    await bank.end(producer, name, committed=False)
+    await bank.end_transaction(producer, name, committed=False)
     await producer.close()
 
 
-async def _coordinator_killed(bank: _Bank) -> None:
-    producer = await bank.producer()
+async def _kill_coordinator(bank: _Bank) -> None:
+    producer = await bank.start_producer()
     await bank.transfer(producer)
     coordinator = bank.simulation.cluster.leader(TRANSACTIONS_TOPIC, 0)
     transferring = bank.simulation.loop.create_task(bank.transfer(producer))
@@ -146,39 +148,39 @@ async def _coordinator_killed(bank: _Bank) -> None:
     await producer.close()
 
 
-async def _producer_killed(bank: _Bank) -> None:
-    producer = await bank.producer()
+async def _kill_producer(bank: _Bank) -> None:
+    producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"the producer is killed during {name}, and started again")
     await producer.close()
     bank.decisions[name] = False
-    successor = await bank.producer()
+    successor = await bank.start_producer()
     await bank.transfer(successor)
     await successor.close()
 
 
-async def _producer_replaced(bank: _Bank) -> None:
-    producer = await bank.producer()
+async def _fence_producer(bank: _Bank) -> None:
+    producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"another producer with the same transactional.id starts during {name}")
-    successor = await bank.producer()
+    successor = await bank.start_producer()
     await bank.continue_aborted(producer, name)
     await bank.transfer(successor)
     await successor.close()
     await producer.close()
 
 
-async def _timed_out(bank: _Bank) -> None:
-    producer = await bank.producer()
+async def _let_transaction_time_out(bank: _Bank) -> None:
+    producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"the producer stands still during {name}, for longer than its timeout")
     await asyncio.sleep(2 * _TIMEOUT_MS / 1000)
     await bank.continue_aborted(producer, name)
     await producer.close()
-    successor = await bank.producer()
+    successor = await bank.start_producer()
     await bank.transfer(successor)
     await successor.close()
 
@@ -187,28 +189,28 @@ _FAULTS = (
     Column(
         "commit-repeated",
         "A commit request arrives a second time, during the next transaction, which is aborted",
-        _late_commit,
+        _repeat_commit_request,
     ),
     Column(
         "coordinator-killed",
         "The transaction coordinator is killed while a transaction ends",
-        _coordinator_killed,
+        _kill_coordinator,
     ),
-    Column("producer-killed", "The producer is killed during a transaction", _producer_killed),
+    Column("producer-killed", "The producer is killed during a transaction", _kill_producer),
     Column(
         "producer-replaced",
         "A second producer with the same `transactional.id` starts, and the first one goes on",
-        _producer_replaced,
+        _fence_producer,
     ),
     Column(
         "transaction-timeout",
         "The producer stands still for longer than `transaction.timeout.ms`, then goes on",
-        _timed_out,
+        _let_transaction_time_out,
     ),
 )
 
 
-def _row(version: int, isolation: Isolation, expected: str) -> Row:
+def _make_row(version: int, isolation: Isolation, expected: str) -> Row:
     """Return a row; `version` is 2 for a producer that follows KIP-890, and 0 for an older one."""
     settings = {"transaction.version": str(version), "isolation.level": isolation}
     client = "producer of Kafka 4" if version else "older producer"
@@ -216,9 +218,9 @@ def _row(version: int, isolation: Isolation, expected: str) -> Row:
 
 
 _ROWS = (
-    _row(2, "read_committed", ". . . . ."),
-    _row(0, "read_committed", "T . . . ."),
-    _row(2, "read_uncommitted", "T . T T T"),
+    _make_row(2, "read_committed", ". . . . ."),
+    _make_row(0, "read_committed", "T . . . ."),
+    _make_row(2, "read_uncommitted", "T . T T T"),
 )
 TRANSACTIONS = MatrixTable(
     "Transactions", _ROWS, _FAULTS, _Bank, {"brokers": 3, "config": CONFIG}

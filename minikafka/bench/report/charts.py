@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from minikafka.bench.figures import figure_of
-from minikafka.bench.report.labels import common_text, row_names, shortened, text_width
+from minikafka.bench.report.labels import (
+    row_names,
+    shared_settings_text,
+    text_width,
+    truncate_to_width,
+)
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
 from minikafka.harness.axes import linear_axis, number_text
@@ -27,14 +32,16 @@ def timeline_chart(results: ExperimentResults) -> str:
     top = 0
     for name, row in zip(row_names(results.rows), results.rows, strict=True):
         shapes, height = timeline.draw(row)
-        parts.append(element("text", "head", shortened(name, _INNER - 160), x=0, y=top + 12))
+        parts.append(
+            element("text", "head", truncate_to_width(name, _INNER - 160), x=0, y=top + 12)
+        )
         if row.lost is not None:
             kind, count = ("loss", f"{row.lost:,}") if row.lost else ("quiet", "none")
-            place = {"x": _INNER, "y": top + 12}
-            parts.append(element("text", kind, f"{count} lost", text_anchor="end", **place))
+            position = {"x": _INNER, "y": top + 12}
+            parts.append(element("text", kind, f"{count} lost", text_anchor="end", **position))
         parts.append(element("g", "", shapes, transform=f"translate(0 {top + 20})"))
         top += height + 44
-    return _document(results.title, common_text(results.rows), top, parts)
+    return _render_svg(results.title, shared_settings_text(results.rows), top, parts)
 
 
 def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
@@ -68,21 +75,25 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
         width = max(axis.share(numbers[index]) * length, 1.0)
         bar = (
             element("title", "", f"{names[index]}. {row.sentence}"),
-            element("text", "", shortened(names[index], _NAMES_MAX), x=0, y=top + 16),
+            element("text", "", truncate_to_width(names[index], _NAMES_MAX), x=0, y=top + 16),
             element(
                 "rect", "loss" if row.lost else "bar", x=left, y=top, width=width, height=24
             ),
             element(
-                "text", "", shortened(texts[index], _VALUES), x=left + width + 8, y=top + 16
+                "text",
+                "",
+                truncate_to_width(texts[index], _VALUES),
+                x=left + width + 8,
+                y=top + 16,
             ),
         )
         parts.append(element("g", "", *bar))
     legend = "red: records were lost" if any(row.lost for row in rows) else ""
-    subtitle = "; ".join(filter(None, (figure, legend, common_text(rows))))
-    return _document(results.title, subtitle, bottom + 36, parts)
+    subtitle = "; ".join(filter(None, (figure, legend, shared_settings_text(rows))))
+    return _render_svg(results.title, subtitle, bottom + 36, parts)
 
 
-def _document(title: str, subtitle: str, height: int, parts: Sequence[Markup]) -> str:
+def _render_svg(title: str, subtitle: str, height: int, parts: Sequence[Markup]) -> str:
     height += _HEAD
     document = element(
         "svg",
@@ -90,8 +101,8 @@ def _document(title: str, subtitle: str, height: int, parts: Sequence[Markup]) -
         element("title", "", title),
         element("style", "", in_light_colours(DRAWING_STYLE + STYLE)),
         element("rect", "paper", width=_WIDTH, height=height),
-        element("text", "title", shortened(title, _INNER * 0.75), x=_MARGIN, y=26),
-        element("text", "quiet", shortened(subtitle, _INNER), x=_MARGIN, y=44),
+        element("text", "title", truncate_to_width(title, _INNER * 0.75), x=_MARGIN, y=26),
+        element("text", "quiet", truncate_to_width(subtitle, _INNER), x=_MARGIN, y=44),
         element("g", "", *parts, transform=f"translate({_MARGIN} {_HEAD})"),
         xmlns="http://www.w3.org/2000/svg",
         viewBox=f"0 0 {_WIDTH} {height}",

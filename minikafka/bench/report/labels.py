@@ -10,7 +10,7 @@ from minikafka.bench.results import ExperimentRow
 _CHARACTER_WIDTH = 7.2
 
 
-def _common(rows: Sequence[ExperimentRow]) -> dict[str, str]:
+def _shared_settings(rows: Sequence[ExperimentRow]) -> dict[str, str]:
     return {
         title: value
         for title, value in (rows[0].setting.items() if len(rows) > 1 else ())
@@ -18,14 +18,14 @@ def _common(rows: Sequence[ExperimentRow]) -> dict[str, str]:
     }
 
 
-def common_text(rows: Sequence[ExperimentRow]) -> str:
+def shared_settings_text(rows: Sequence[ExperimentRow]) -> str:
     """Return the settings that several rows all share."""
-    return ", ".join(f"{title}: {value}" for title, value in _common(rows).items())
+    return ", ".join(f"{title}: {value}" for title, value in _shared_settings(rows).items())
 
 
 def row_names(rows: Sequence[ExperimentRow]) -> list[str]:
     """Return for each row the settings in which the rows differ, or else its number."""
-    common = _common(rows)
+    common = _shared_settings(rows)
     return [
         ", ".join(f"{title}: {v}" for title, v in row.setting.items() if title not in common)
         or (f"Run {number}" if len(rows) > 1 else "The run")
@@ -38,7 +38,7 @@ def text_width(text: str) -> float:
     return _CHARACTER_WIDTH * sum(2 if east_asian_width(c) in "WF" else 1 for c in text)
 
 
-def shortened(text: str, width: float) -> str:
+def truncate_to_width(text: str, width: float) -> str:
     """Return the text, or as much of its start as fits into `width` pixels."""
     if text_width(text) <= width:
         return text

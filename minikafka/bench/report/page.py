@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 
-from minikafka.bench.report.labels import common_text, row_names
+from minikafka.bench.report.labels import row_names, shared_settings_text
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import seconds_text
@@ -44,54 +44,60 @@ def results_page(results: ExperimentResults) -> str:
     timelines = cache(partial(Timeline, rows))
     width = _WIDTH_BESIDE if len(rows) > 1 else _WIDTH_ALONE
     sections = [
-        _section(number, name, row, width, timelines)
+        _render_row_section(number, name, row, width, timelines)
         for number, (name, row) in enumerate(zip(row_names(rows), rows, strict=True), 1)
     ]
-    conditions = dict.fromkeys(each for row in rows for each in row.conditions)
+    conditions = dict.fromkeys(condition for row in rows for condition in row.conditions)
     parts = [
         element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
-        *(element("p", "warn", each) for each in conditions),
+        *(element("p", "warn", condition) for condition in conditions),
         *(
-            element("p", "bad", each)
-            for each in (results.failure, *results.left_behind)
-            if each
+            element("p", "bad", problem)
+            for problem in (results.failure, *results.left_behind)
+            if problem
         ),
-        *_verdict(rows),
+        *_render_verdict(rows),
         _results_table(rows),
         element("h2", "", "Over time"),
-        element("p", "dim", _GUIDE + " All rows have the same scales." * (len(rows) > 1)),
-        element("p", "", common_text(rows)),
+        element(
+            "p", "dim", _GUIDE + (" All rows have the same scales." if len(rows) > 1 else "")
+        ),
+        element("p", "", shared_settings_text(rows)),
         element("div", "rows", *sections),
-        *_source(results),
+        *_render_source_file(results),
     ]
     return document(results.title, _LAYOUT + STYLE, parts)
 
 
-def _badges(row: ExperimentRow) -> Markup:
+def _render_badges(row: ExperimentRow) -> Markup:
     """Return the harmful outcomes of a row; red for records that are gone."""
     groups = row.groups.values()
     counts = [
         ("bad", "lost", row.lost),
-        ("bad", "skipped", sum(each.skipped or 0 for each in groups)),
-        ("bad", "results missing", sum(each.results_missing or 0 for each in groups)),
-        ("warn", "unknown", row.unknown or sum(each.unknown or 0 for each in groups)),
+        ("bad", "skipped", sum(group.skipped or 0 for group in groups)),
+        ("bad", "results missing", sum(group.results_missing or 0 for group in groups)),
+        ("warn", "unknown", row.unknown or sum(group.unknown or 0 for group in groups)),
         ("warn", "failed", row.failed),
         ("warn", "duplicated", row.duplicated),
-        ("warn", "repeated", sum(each.repeated or 0 for each in groups)),
+        ("warn", "repeated", sum(group.repeated or 0 for group in groups)),
     ]
-    made = [element("span", f"badge {kind}", f"{n:,} {word}") for kind, word, n in counts if n]
-    return join_markup(made or [element("span", "badge good", "none lost")] * (row.lost == 0))
+    badges = [
+        element("span", f"badge {kind}", f"{n:,} {word}") for kind, word, n in counts if n
+    ]
+    if not badges and row.lost == 0:
+        badges.append(element("span", "badge good", "none lost"))
+    return join_markup(badges)
 
 
-def _verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
+def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     counts = {
         "An outcome that Kafka rules out": sum(bool(row.violations) for row in rows),
         "An expectation that does not hold": sum(bool(row.unmet) for row in rows),
     }
     for text, count in counts.items():
         if count:
-            place = f"{count} of {len(rows)} rows" if len(rows) > 1 else "the run"
-            yield element("p", "bad verdict", element("b", "", f"{text} is in {place}."))
+            where = f"{count} of {len(rows)} rows" if len(rows) > 1 else "the run"
+            yield element("p", "bad verdict", element("b", "", f"{text} is in {where}."))
 
 
 def _results_table(rows: Sequence[ExperimentRow]) -> Markup:
@@ -103,17 +109,17 @@ def _results_table(rows: Sequence[ExperimentRow]) -> Markup:
     for number, row in enumerate(rows, 1):
         cells = [element("td", "", element("a", "", str(number), href=f"#row-{number}"))]
         cells += [element("td", "", row.setting.get(title, "")) for title in settings]
-        cells += [element("td", "", _badges(row))]
+        cells += [element("td", "", _render_badges(row))]
         cells += [element("td", "number", row.figures.get(title, "")) for title in figures]
         remarks = [
             element("div", "dim", row.sentence),
             *(element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
-            *(element("div", "bad", f"Not as expected: {each}") for each in row.unmet),
+            *(element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(
                 element("div", "warn", f"Not covered: {n}, because {why}.")
                 for n, why in row.not_covered.items()
             ),
-            *(element("div", "", f"Note: {each}") for each in row.notes),
+            *(element("div", "", f"Note: {note}") for note in row.notes),
         ]
         below = element("td", "", element("div", "remarks", *remarks), colspan=len(head))
         bodies.append(element("tbody", "", element("tr", "", *cells), element("tr", "", below)))
@@ -121,58 +127,66 @@ def _results_table(rows: Sequence[ExperimentRow]) -> Markup:
     return element("div", "panel wide", element("table", "results", titles, *bodies))
 
 
-def _section(
+def _render_row_section(
     number: int, name: str, row: ExperimentRow, width: int, timelines: Callable[[int], Timeline]
 ) -> Markup:
     label = f"{name}, over time. {row.sentence}"
-    is_harmed = row.lost or any(each.skipped for each in row.groups.values())
+    is_harmed = row.lost or any(group.skipped for group in row.groups.values())
     return element(
         "section",
         "panel harmed" if is_harmed else "panel",
-        element("h3", "", f"{name} ", _badges(row)),
+        element("h3", "", f"{name} ", _render_badges(row)),
         element(
             "div", "", responsive_svg(label, width, lambda pixels: timelines(pixels).draw(row))
         ),
-        element("div", "", *(() if row.story is None else _story(row.story)), *_events(row)),
+        element(
+            "div",
+            "",
+            *(() if row.story is None else _render_story(row.story)),
+            *_render_event_tables(row),
+        ),
         id=f"row-{number}",
     )
 
 
-def _time(at_s: float | None) -> str:
+def _format_time(at_s: float | None) -> str:
     return "" if at_s is None else seconds_text(at_s)
 
 
-def _story(story: RowStory) -> Iterator[Markup]:
-    steps = [(_time(at_s) or "at the end", text) for at_s, text in story.steps]
+def _render_story(story: RowStory) -> Iterator[Markup]:
+    steps = [(_format_time(at_s) or "at the end", text) for at_s, text in story.steps]
     yield element("h4", "bad", story.title)
     yield table(("time", "step"), steps, 1)
     yield element("p", "", story.cause)
 
 
-def _events(row: ExperimentRow) -> Iterator[Markup]:
+def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
     """Yield the times behind the drawing as tables."""
     if row.faults:
         titles = ("time", "fault", "new controller", "new leaders", "writes resume", "repair")
         faults = [
             (
-                _time(each.at_s),
-                each.text,
-                *map(_time, (each.controlled_s, each.led_s, each.resumed_s, each.ended_s)),
-                _time(each.in_sync_s),
+                _format_time(fault.at_s),
+                fault.text,
+                *map(
+                    _format_time,
+                    (fault.controlled_s, fault.led_s, fault.resumed_s, fault.ended_s),
+                ),
+                _format_time(fault.in_sync_s),
             )
-            for each in row.faults
+            for fault in row.faults
         ]
         yield collapsible("Faults", table((*titles, "all in sync"), faults, 1))
     if row.stalls:
         stalls = [
             (
-                f"writes to {each.partition}"
-                if each.group is None
-                else f"group {each.group} in {each.partition}",
-                *map(_time, (each.from_s, each.to_s, each.to_s - each.from_s)),
-                each.cause,
+                f"writes to {stall.partition}"
+                if stall.group is None
+                else f"group {stall.group} in {stall.partition}",
+                *map(_format_time, (stall.from_s, stall.to_s, stall.to_s - stall.from_s)),
+                stall.cause,
             )
-            for each in row.stalls
+            for stall in row.stalls
         ]
         yield collapsible(
             "Longest pauses", table(("pause of", "from", "to", "length", "cause"), stalls, 0, 4)
@@ -180,12 +194,12 @@ def _events(row: ExperimentRow) -> Iterator[Markup]:
     if row.roles:
         roles = [
             (
-                _time(each.at_s),
-                each.of,
-                "none" if each.leader is None else str(each.leader),
-                ", ".join(map(str, each.isr)),
+                _format_time(change.at_s),
+                change.of,
+                "none" if change.leader is None else str(change.leader),
+                ", ".join(map(str, change.isr)),
             )
-            for each in row.roles[:_ROLES_MAX]
+            for change in row.roles[:_ROLES_MAX]
         ]
         parts = [table(("time", "of", "leader", "ISR"), roles, 1)]
         if (more := len(row.roles) - _ROLES_MAX) > 0:
@@ -193,10 +207,10 @@ def _events(row: ExperimentRow) -> Iterator[Markup]:
         yield collapsible("Leaders and ISRs", *parts)
 
 
-def _source(results: ExperimentResults) -> Iterator[Markup]:
+def _render_source_file(results: ExperimentResults) -> Iterator[Markup]:
     if results.source:
         yield element("h2", "", "The file")
         yield element("pre", "panel", element("code", "", results.source))
     if results.changes:
         yield element("p", "", "The command line changed these values:")
-        yield element("pre", "", "\n".join(f"--set {each}" for each in results.changes))
+        yield element("pre", "", "\n".join(f"--set {change}" for change in results.changes))

@@ -8,7 +8,7 @@ from itertools import groupby, pairwise
 from statistics import fmean, median
 from typing import NamedTuple
 
-from minikafka.bench.report.labels import shortened, text_width
+from minikafka.bench.report.labels import text_width, truncate_to_width
 from minikafka.bench.results import ExperimentRow
 from minikafka.harness.axes import (
     Axis,
@@ -70,7 +70,7 @@ class _Bar(NamedTuple):
     kind: str
 
 
-def _known(lists: Iterable[Sequence[float | None]]) -> list[float]:
+def _non_null_values(lists: Iterable[Sequence[float | None]]) -> list[float]:
     return [value for values in lists for value in values if value is not None]
 
 
@@ -86,20 +86,20 @@ def _end_s(row: ExperimentRow) -> float:
     )
 
 
-def _averaged(rates: Sequence[float], steps: int) -> list[float]:
+def _average_in_windows(rates: Sequence[float], steps: int) -> list[float]:
     """Replace the rates of each window of so many steps by their mean.
 
-    >>> _averaged([0, 500, 0, 100, 7], 2)
+    >>> _average_in_windows([0, 500, 0, 100, 7], 2)
     [250.0, 250.0, 50.0, 50.0, 7.0]
     """
     windows = [rates[first : first + steps] for first in range(0, len(rates), steps)]
     return [mean for window in windows for mean in [fmean(window)] * len(window)]
 
 
-def _bridged(values: Sequence[float | None], steps_max: int) -> list[float | None]:
+def _fill_short_gaps(values: Sequence[float | None], steps_max: int) -> list[float | None]:
     """Fill each short gap between two values with the value before it.
 
-    >>> _bridged([None, 1, None, 2, None, None, 3, None], 1)
+    >>> _fill_short_gaps([None, 1, None, 2, None, None, 3, None], 1)
     [None, 1, 1, 2, None, None, 3, None]
     """
     filled: list[float | None] = []
@@ -112,25 +112,27 @@ def _bridged(values: Sequence[float | None], steps_max: int) -> list[float | Non
     return filled
 
 
-def _means(row: ExperimentRow, rates: Sequence[float], window_s: float) -> list[float]:
-    return _averaged(rates, max(1, round(window_s / row.series.step_s)))
+def _smooth_rates(row: ExperimentRow, rates: Sequence[float], window_s: float) -> list[float]:
+    return _average_in_windows(rates, max(1, round(window_s / row.series.step_s)))
 
 
 def _rate_axis(rows: Sequence[ExperimentRow], window_s: float) -> Axis:
     most = 0.0
     for row in rows:
         counted = (row.series.acknowledged, *row.series.processed.values())
-        lists = [_means(row, each, window_s) for each in counted]
-        usual = [median(busy) for each in lists if (busy := [v for v in each if v])]
-        most = max(most, min(max([0, *_known(lists)]), _BURST_FACTOR * max([0, *usual])))
+        lists = [_smooth_rates(row, rates, window_s) for rates in counted]
+        usual = [median(busy) for rates in lists if (busy := [v for v in rates if v])]
+        most = max(
+            most, min(max([0, *_non_null_values(lists)]), _BURST_FACTOR * max([0, *usual]))
+        )
     return linear_axis(most * 1.05)
 
 
-def _text(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
+def _text_element(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
     return element("text", kind, text, text_anchor=anchor, x=x, y=y)
 
 
-def _is_free(left: float, right: float, taken: Sequence[tuple[float, float]]) -> bool:
+def _is_interval_free(left: float, right: float, taken: Sequence[tuple[float, float]]) -> bool:
     return all(right <= start or end <= left for start, end in taken)
 
 
@@ -152,9 +154,13 @@ class Timeline:
         self._window_s = round_step(self._time.high / _WINDOWS_MAX)
         self._rate = _rate_axis(rows, self._window_s)
         series = [] if is_brief else [row.series for row in rows]
-        latencies = _known(v for s in series for v in (s.latency_p50_ms, s.latency_p99_ms))
-        lags = _known(values for each in series for values in each.lag.values())
-        sizes = _known(each.isr for each in series)
+        latencies = _non_null_values(
+            v for s in series for v in (s.latency_p50_ms, s.latency_p99_ms)
+        )
+        lags = _non_null_values(
+            values for row_series in series for values in row_series.lag.values()
+        )
+        sizes = _non_null_values(row_series.isr for row_series in series)
         self._latency = log_axis(min(latencies), max(latencies)) if latencies else None
         self._lag = linear_axis(max(lags)) if lags else None
         self._isr = linear_axis(max(sizes), 3) if sizes else None
@@ -171,21 +177,21 @@ class Timeline:
         self._has_probes = not is_brief and width > NARROW
         self._harms = list(dict.fromkeys((h.kind, h.group) for row in rows for h in row.harms))
         # The partitions whose leader changed come first, if there is no room for all.
-        changes = [] if is_brief else [each for row in rows for each in row.roles]
-        places = dict.fromkeys(
-            each.of for each in sorted(changes, key=lambda each: not each.at_s)
+        changes = [] if is_brief else [change for row in rows for change in row.roles]
+        lanes = dict.fromkeys(
+            change.of for change in sorted(changes, key=lambda change: not change.at_s)
         )
-        self._places = sorted(
-            list(places)[:_LEADER_LANES_MAX], key=lambda of: (of == "controller", len(of), of)
+        self._leader_lane_names = sorted(
+            list(lanes)[:_LEADER_LANES_MAX], key=lambda of: (of == "controller", len(of), of)
         )
-        self._places_left_out = len(places) - len(self._places)
-        lines = [line for row in rows for _, line in self._fault_names(row)]
+        self._omitted_lanes = len(lanes) - len(self._leader_lane_names)
+        lines = [line for row in rows for _, line in self._lay_out_fault_labels(row)]
         self._top = (max([-1, *lines]) + 1) * _LINE
 
     def draw(self, row: ExperimentRow) -> tuple[Markup, int]:
         """Return the shapes of a row, and their height."""
         series = row.series
-        means = partial(_means, row, window_s=self._window_s)
+        means = partial(_smooth_rates, row, window_s=self._window_s)
         rates: list[Curve] = [("writes", "acknowledged", means(series.acknowledged))]
         lags: list[Curve] = []
         for name, kind in self._groups.items():
@@ -202,57 +208,61 @@ class Timeline:
             ("lag", "Lag in records", self._lag, lags, 72),
             ("replicas", "Replicas in the smallest ISR", self._isr, sizes, 48),
         ]
-        shapes, top = self._lanes(
-            row, "harms", "Harmed records", self._harm_lanes(row), self._top
+        shapes, top = self._draw_lanes(
+            row, "harms", "Harmed records", self._affected_record_lanes(row), self._top
         )
         for kind, title, axis, curves, height in panels:
             if axis is None:
                 continue
-            head, top = self._head(title, curves, top)
-            plot = self._plot(row, axis, curves, top, height)
+            head, top = self._draw_panel_header(title, curves, top)
+            plot = self._plot_curves(row, axis, curves, top, height)
             shapes.append(element("g", kind, *head, *plot))
             top += height + _FOOT
             if axis is self._rate:
-                pauses, top = self._lanes(
+                pauses, top = self._draw_lanes(
                     row, "pauses", "Longest pauses", self._pause_lanes(row), top
                 )
-                more = f", without {self._places_left_out:,} more" * bool(self._places_left_out)
-                leaders, top = self._lanes(
+                more = f", without {self._omitted_lanes:,} more" if self._omitted_lanes else ""
+                leaders, top = self._draw_lanes(
                     row, "leaders", f"Leaders{more}", self._leader_lanes(row), top
                 )
                 shapes += [*pauses, *leaders]
-        return join_markup([*(name for name, _ in self._fault_names(row)), *shapes]), top
+        return join_markup(
+            [*(name for name, _ in self._lay_out_fault_labels(row)), *shapes]
+        ), top
 
-    def _x(self, at_s: float) -> float:
+    def _time_to_x(self, at_s: float) -> float:
         return _LEFT + self._time.share(at_s) * (self._right - _LEFT)
 
-    def _fault_names(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
+    def _lay_out_fault_labels(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
         """Yield the name of each fault that finds room, and its line."""
         lines: list[list[tuple[float, float]]] = [[] for _ in range(_FAULT_LINES_MAX)]
         for fault in row.faults:
-            x = self._x(fault.at_s)
+            x = self._time_to_x(fault.at_s)
             room = min(_FAULT_WIDTH_MAX, max(x, self.width - x) - 14)
-            text = shortened(fault.text or fault.do, room)
+            text = truncate_to_width(fault.text or fault.do, room)
             width = text_width(text) + 14
             # The arrow stays above the fault, so a name near the right edge extends to the left.
             fits = x + width <= self.width
             left = x - 5 if fits else x + 5 - width
             for line, taken in enumerate(lines):
-                if _is_free(left, left + width, taken):
+                if _is_interval_free(left, left + width, taken):
                     taken.append((left, left + width))
                     text, anchor = (f"▾ {text}", "start") if fits else (f"{text} ▾", "end")
                     x += -3 if fits else 3
-                    yield _text("named", text, anchor, x, line * _LINE + 12), line
+                    yield _text_element("named", text, anchor, x, line * _LINE + 12), line
                     break
 
-    def _head(self, title: str, curves: Sequence[Curve], top: int) -> tuple[list[Markup], int]:
+    def _draw_panel_header(
+        self, title: str, curves: Sequence[Curve], top: int
+    ) -> tuple[list[Markup], int]:
         """Return the title and the legend of a panel, and their lower edge."""
         shapes = [element("text", "head", title, x=0, y=top + 16)]
         x = text_width(title) + 20
         for kind, name, _ in curves:
             if not name:
                 continue
-            text = shortened(name, self.width / 2)
+            text = truncate_to_width(name, self.width / 2)
             if x + 16 + text_width(text) > self.width:
                 x = _LEFT
                 top = top + _LINE
@@ -263,28 +273,32 @@ class Timeline:
             x += text_width(text) + 28
         return shapes, top + _HEAD
 
-    def _frame(self, row: ExperimentRow, top: int, height: int) -> Iterator[Markup]:
+    def _draw_axis_and_faults(
+        self, row: ExperimentRow, top: int, height: int
+    ) -> Iterator[Markup]:
         """Yield the time axis and the faults of a panel."""
         bottom = top + height
-        lines = "".join(f"M{self._x(at_s):.1f} {top}V{bottom + 4}" for at_s in self._time.ticks)
+        lines = "".join(
+            f"M{self._time_to_x(at_s):.1f} {top}V{bottom + 4}" for at_s in self._time.ticks
+        )
         yield element("path", "grid", d=lines)
         for at_s in self._time.ticks:
             text = f"{number_text(at_s)} s"
-            yield _text("tick time", text, "middle", self._x(at_s), bottom + 17)
+            yield _text_element("tick time", text, "middle", self._time_to_x(at_s), bottom + 17)
         for fault in row.faults:
-            x = self._x(fault.at_s)
+            x = self._time_to_x(fault.at_s)
             text = f"{seconds_text(fault.at_s)}: {fault.text}"
             if fault.ended_s is not None:
-                width = max(self._x(fault.ended_s) - x, 0)
+                width = max(self._time_to_x(fault.ended_s) - x, 0)
                 hint = element("title", "", f"{text}; repair at {seconds_text(fault.ended_s)}")
                 yield element("rect", "fault", hint, x=x, y=top, width=width, height=height)
             hint = element("title", "", text)
             yield element("line", "onset", hint, x1=x, x2=x, y1=top, y2=bottom)
 
-    def _plot(
+    def _plot_curves(
         self, row: ExperimentRow, axis: Axis, curves: Sequence[Curve], top: int, height: int
     ) -> Iterator[Markup]:
-        yield from self._frame(row, top, height)
+        yield from self._draw_axis_and_faults(row, top, height)
         levels = {tick: top + height * (1 - axis.share(tick)) for tick in axis.ticks}
         lines = "".join(f"M{_LEFT - 4} {y:.1f}H{self._right}" for y in levels.values())
         yield element("path", "grid", d=lines)
@@ -294,35 +308,43 @@ class Timeline:
         for kind, _, values in reversed(curves):
             heights = [
                 None if value is None else round(top + height * (1 - axis.share(value)))
-                for value in _bridged(values, round(_GAP_S / row.series.step_s))
+                for value in _fill_short_gaps(values, round(_GAP_S / row.series.step_s))
             ]
-            yield element("path", f"curve {kind}", d=self._steps(heights, row.series.step_s))
-        peak = max([0, *_known(values for _, _, values in curves)])
+            yield element(
+                "path", f"curve {kind}", d=self._step_curve_path(heights, row.series.step_s)
+            )
+        peak = max([0, *_non_null_values(values for _, _, values in curves)])
         if peak > axis.high:
-            yield _text("quiet", f"cut off; peak {peak:,.0f}", "end", self._right - 4, top + 13)
+            yield _text_element(
+                "quiet", f"cut off; peak {peak:,.0f}", "end", self._right - 4, top + 13
+            )
         for index in range(_PROBES if self._has_probes else 0):
-            from_s, to_s = (self._time.high * each / _PROBES for each in (index, index + 1))
+            from_s, to_s = (self._time.high * edge / _PROBES for edge in (index, index + 1))
             first = int(from_s / row.series.step_s)
             steps = slice(first, max(first + 1, int(to_s / row.series.step_s)))
-            known = ((name, _known([values[steps]])) for _, name, values in curves)
+            known = ((name, _non_null_values([values[steps]])) for _, name, values in curves)
             worst = min if axis is self._isr else max
             texts = [
                 f"{name} {number_text(round(worst(v), 1))}".strip() for name, v in known if v
             ]
-            text = shortened(
+            text = truncate_to_width(
                 f"{from_s:.1f} s: {', '.join(texts) or 'no value'}", self._right - _LEFT
             )
-            x = self._x(from_s)
-            area = element("rect", "", x=x, y=top, width=self._x(to_s) - x, height=height)
+            x = self._time_to_x(from_s)
+            area = element(
+                "rect", "", x=x, y=top, width=self._time_to_x(to_s) - x, height=height
+            )
             yield element(
                 "g", "probe", area, element("text", "", text, x=_LEFT + 4, y=top + height - 5)
             )
 
-    def _steps(self, heights: Sequence[int | None], step_s: float) -> str:
+    def _step_curve_path(self, heights: Sequence[int | None], step_s: float) -> str:
         """Return a path of steps. Values that share a column of pixels keep their extremes."""
         path: list[str] = []
         last: int | None = None
-        columns = groupby(enumerate(heights), lambda each: round(self._x(each[0] * step_s)))
+        columns = groupby(
+            enumerate(heights), lambda point: round(self._time_to_x(point[0] * step_s))
+        )
         for x, column in columns:
             known = [y for _, y in column if y is not None]
             if not known and last is not None:
@@ -335,12 +357,12 @@ class Timeline:
                     path.append(f"H{x}V{y}")
                 last = y
         if last is not None:
-            path.append(f"H{round(self._x(len(heights) * step_s))}")
+            path.append(f"H{round(self._time_to_x(len(heights) * step_s))}")
         return "".join(path)
 
-    def _harm_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
+    def _affected_record_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for kind, group in self._harms:
-            by = f" by {group}" * bool(group)
+            by = f" by {group}" if group else ""
             colour = "gone" if kind in ("lost", "skipped") else "doubt"
             bars = [
                 _Bar(h.from_s, h.to_s, f"{h.count:,}", f"{h.count:,} {kind}{by}", colour)
@@ -359,9 +381,10 @@ class Timeline:
             yield group or "writes", bars
 
     def _leader_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
-        for of in self._places:
+        for of in self._leader_lane_names:
             changes = groupby(
-                (each for each in row.roles if each.of == of), lambda each: each.leader
+                (change for change in row.roles if change.of == of),
+                lambda change: change.leader,
             )
             starts = [(next(same).at_s, leader) for leader, same in changes]
             bars = []
@@ -371,7 +394,7 @@ class Timeline:
                 bars.append(_Bar(from_s, to_s, label, f"leader of {of}: {label}", kind))
             yield of, [bar for bar in bars if bar.from_s < self._time.high]
 
-    def _lanes(
+    def _draw_lanes(
         self,
         row: ExperimentRow,
         kind: str,
@@ -383,19 +406,19 @@ class Timeline:
         if not (lanes := list(lanes)):
             return [], top
         shapes = [element("text", "head", title, x=0, y=top + 16)]
-        shapes += self._frame(row, top := top + _HEAD, _LANE * len(lanes))
+        shapes += self._draw_axis_and_faults(row, top := top + _HEAD, _LANE * len(lanes))
         for name, bars in lanes:
-            parts = (shortened(name, _LEFT - 8), element("title", "", name))
+            parts = (truncate_to_width(name, _LEFT - 8), element("title", "", name))
             shapes.append(
                 element("text", "", *parts, x=_LEFT - 8, y=top + 14, text_anchor="end")
             )
-            shapes += self._lane(
+            shapes += self._draw_lane(
                 bars, top, is_ranked=kind == "pauses", is_full=kind == "leaders"
             )
             top += _LANE
         return [element("g", kind, *shapes)], top + _FOOT
 
-    def _lane(
+    def _draw_lane(
         self, bars: Sequence[_Bar], top: int, *, is_ranked: bool, is_full: bool
     ) -> list[Markup]:
         """Return the bars. The longest ones that do not overlap get their label.
@@ -404,14 +427,14 @@ class Timeline:
             is_ranked: the other bars are pale, and short ones get no label.
             is_full: the bars fill the lane, so a label has room only inside of its bar.
         """
-        bars = sorted(bars, key=lambda each: each.from_s - each.to_s)
+        bars = sorted(bars, key=lambda bar: bar.from_s - bar.to_s)
         taken: list[tuple[float, float]] = []
         minor = []
         major = []
         for bar in bars:
-            x = self._x(bar.from_s)
+            x = self._time_to_x(bar.from_s)
             room = text_width(bar.label) + 8
-            width = max(self._x(bar.to_s) - x, 2)
+            width = max(self._time_to_x(bar.to_s) - x, 2)
             if room <= width:
                 left = x + (width - room) / 2
                 label = "length inside"
@@ -423,13 +446,16 @@ class Timeline:
             )
             span = f"From {seconds_text(bar.from_s)} to {seconds_text(bar.to_s)}"
             hint = element("title", "", f"{span}, {bar.hint}")
-            place = {"x": x, "y": top + 2, "width": width, "height": _LANE - 4}
-            rect = element("rect", f"stall {bar.kind}", hint, **place)
-            least_s = is_ranked * _LABELLED_SHARE * (bars[0].to_s - bars[0].from_s)
-            fits = _is_free(*extent, taken) and (room <= width or not is_full)
+            geometry = {"x": x, "y": top + 2, "width": width, "height": _LANE - 4}
+            rect = element("rect", f"stall {bar.kind}", hint, **geometry)
+            least_s = _LABELLED_SHARE * (bars[0].to_s - bars[0].from_s) if is_ranked else 0.0
+            fits = _is_interval_free(*extent, taken) and (room <= width or not is_full)
             if fits and bar.to_s - bar.from_s >= least_s:
                 taken.append(extent)
-                major += [rect, _text(label, bar.label, "middle", left + room / 2, top + 14)]
+                major += [
+                    rect,
+                    _text_element(label, bar.label, "middle", left + room / 2, top + 14),
+                ]
             else:
                 minor.append(rect)
-        return [element("g", "minor" * is_ranked, *minor), *major]
+        return [element("g", "minor" if is_ranked else "", *minor), *major]

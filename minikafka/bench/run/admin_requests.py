@@ -28,8 +28,8 @@ _BATCH = 1_000
 _OFFSETS_TOPIC = "__consumer_offsets"
 
 
-def topic_exists(name: str) -> ExperimentFailed:
-    """Return the refusal of a topic that is not the experiment's own."""
+def topic_exists_error(name: str) -> ExperimentFailed:
+    """Return the error for a topic that existed before the experiment."""
     fix = "give the topic of the experiment another name, or delete it"
     return ExperimentFailed(f"the cluster has a topic {name} already: {fix}")
 
@@ -66,10 +66,10 @@ async def create_topic(
             if error.code != ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
             on_taken()
-            raise topic_exists(name) from None
+            raise topic_exists_error(name) from None
         return True
 
-    await watch.attempt(create, f"the creation of topic {name}")
+    await watch.retry(create, f"the creation of topic {name}")
     watch.topics.append(name)
 
 
@@ -87,7 +87,7 @@ async def fill_topic(watch: ClusterWatch, name: str, plan: TopicPlan) -> None:
                 left[number] -= count
         return True
 
-    await watch.attempt(write, f"the writing of the records of {name}")
+    await watch.retry(write, f"the writing of the records of {name}")
 
 
 async def delete_topic(watch: ClusterWatch, name: str) -> None:
@@ -99,72 +99,81 @@ async def delete_topic(watch: ClusterWatch, name: str) -> None:
         except KafkaError as error:
             if error.code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:  # after an earlier attempt
                 raise
-        return not any([await watch.describe(client, each, [name]) for each in watch.sound()])
+        return not any(
+            [
+                await watch.describe_partitions(client, broker, [name])
+                for broker in watch.healthy_brokers()
+            ]
+        )
 
-    await watch.attempt(delete, f"the deletion of topic {name}")
-    watch.topics = [each for each in watch.topics if each != name]
+    await watch.retry(delete, f"the deletion of topic {name}")
+    watch.topics = [topic for topic in watch.topics if topic != name]
 
 
 async def group_state(watch: ClusterWatch, group: str) -> str:
     """Return the state of a group, such as "Empty"; "Dead" if it does not exist."""
 
-    async def ask(client: RemoteCluster, _: int) -> str:
+    async def send_request(client: RemoteCluster, _: int) -> str:
         shape: Shape = {"states_filter": [], "types_filter": []}
-        answer = await client.request(await watch.coordinator(group), ApiKey.LIST_GROUPS, shape)
-        check(answer.error_code)
-        own = (each for each in answer.groups if each.group_id == group)
-        return next((optional(each, "group_state", "Empty") for each in own), "Dead")
+        response = await client.request(
+            await watch.coordinator(group), ApiKey.LIST_GROUPS, shape
+        )
+        check(response.error_code)
+        own = (listing for listing in response.groups if listing.group_id == group)
+        return next((optional(listing, "group_state", "Empty") for listing in own), "Dead")
 
-    return await watch.attempt(ask, f"the request for the state of group {group}")
+    return await watch.retry(send_request, f"the request for the state of group {group}")
 
 
 async def delete_group(watch: ClusterWatch, group: str) -> None:
-    """Delete a group. One with a killed member stays, and expires by itself."""
+    """Delete a group. A group that still has a killed member is left to expire."""
 
     async def delete(client: RemoteCluster, _: int) -> bool:
         shape: Shape = {"groups_names": [group]}
-        answer = await client.request(
+        response = await client.request(
             await watch.coordinator(group), ApiKey.DELETE_GROUPS, shape
         )
-        if KafkaError(code := answer.results[0].error_code).retriable:
+        if KafkaError(code := response.results[0].error_code).retriable:
             check(code)
         return True
 
-    await watch.attempt(delete, f"the deletion of group {group}")
+    await watch.retry(delete, f"the deletion of group {group}")
 
 
 async def all_partitions(watch: ClusterWatch) -> dict[TopicPartition, RemotePartition]:
     """Return the partitions of all topics."""
-    return await watch.attempt(partial(watch.describe, topics=None), "the list of topics")
+    return await watch.retry(
+        partial(watch.describe_partitions, topics=None), "the list of topics"
+    )
 
 
 async def group_partition(watch: ClusterWatch, group: str) -> TopicPartition:
     """Return the partition whose leader coordinates a group."""
     await watch.coordinator(group)  # creates the topic
 
-    async def count(client: RemoteCluster, broker: int) -> int | None:
-        return len(await watch.describe(client, broker, [_OFFSETS_TOPIC])) or None
+    async def count_partitions(client: RemoteCluster, broker: int) -> int | None:
+        return len(await watch.describe_partitions(client, broker, [_OFFSETS_TOPIC])) or None
 
-    partitions = await watch.attempt(count, f"the description of {_OFFSETS_TOPIC}")
+    partitions = await watch.retry(count_partitions, f"the description of {_OFFSETS_TOPIC}")
     return TopicPartition(_OFFSETS_TOPIC, abs(java_hash(group)) % (1 << 31) % partitions)
 
 
 async def reassign(
-    watch: ClusterWatch, place: TopicPartition, replicas: Sequence[int] | None
+    watch: ClusterWatch, partition: TopicPartition, replicas: Sequence[int] | None
 ) -> None:
     """Begin to move a partition to other brokers; None cancels its move."""
 
-    async def ask(client: RemoteCluster, broker: int) -> bool:
-        target = {"partition_index": place.partition, "replicas": replicas}
-        topic = {"name": place.topic, "partitions": [target]}
+    async def send_request(client: RemoteCluster, broker: int) -> bool:
+        target = {"partition_index": partition.partition, "replicas": replicas}
+        topic = {"name": partition.topic, "partitions": [target]}
         shape: Shape = {"timeout": _TIMEOUT_MS, "topics": [topic]}
-        answer = await client.request(broker, ApiKey.ALTER_PARTITION_REASSIGNMENTS, shape)
-        check(answer.error_code, answer.error_message)
-        result = answer.responses[0].partitions[0]
+        response = await client.request(broker, ApiKey.ALTER_PARTITION_REASSIGNMENTS, shape)
+        check(response.error_code, response.error_message)
+        result = response.responses[0].partitions[0]
         check(result.error_code, result.error_message)
         return True
 
-    await watch.attempt(ask, f"the reassignment of {place}")
+    await watch.retry(send_request, f"the reassignment of {partition}")
 
 
 async def set_config(watch: ClusterWatch, change: SetConfig) -> None:
@@ -179,17 +188,17 @@ async def set_config(watch: ClusterWatch, change: SetConfig) -> None:
         ],
     }
 
-    async def ask(client: RemoteCluster, informant: int) -> bool:
+    async def send_request(client: RemoteCluster, informant: int) -> bool:
         # A broker validates the changes of its own configs.
         broker = informant if change.broker is None else change.broker
         shape: Shape = {"resources": [resource], "validate_only": False}
-        answer = await client.request(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
-        check(answer.responses[0].error_code, answer.responses[0].error_message)
+        response = await client.request(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
+        check(response.responses[0].error_code, response.responses[0].error_message)
         return True
 
     if change.broker in watch.down:
         raise RuntimeError(f"broker {change.broker} is not running")
-    await watch.attempt(ask, f"the change of {', '.join(texts)}")
+    await watch.retry(send_request, f"the change of {', '.join(texts)}")
     if change.topic is not None:
         history = watch.topic_configs[change.topic]
         history.append((watch.now_s(), history[-1][1] | texts))
@@ -201,12 +210,14 @@ async def elect_preferred(
     """Wait until partitions have these replicas, and let the first replica of each one lead."""
 
     async def elect(client: RemoteCluster, broker: int) -> bool:
-        now = await watch.describe(client, broker, sorted({place.topic for place in layouts}))
+        now = await watch.describe_partitions(
+            client, broker, sorted({partition.topic for partition in layouts})
+        )
         wrong = [
-            {"topic": place.topic, "partitions": [place.partition]}
-            for place, replicas in layouts.items()
-            if place in now
-            and (now[place].leader, now[place].replicas) != (replicas[0], replicas)
+            {"topic": partition.topic, "partitions": [partition.partition]}
+            for partition, replicas in layouts.items()
+            if partition in now
+            and (now[partition].leader, now[partition].replicas) != (replicas[0], replicas)
         ]
         if wrong:
             shape: Shape = {
@@ -217,15 +228,17 @@ async def elect_preferred(
             check((await client.request(broker, ApiKey.ELECT_LEADERS, shape)).error_code)
         return not wrong
 
-    await watch.attempt(elect, f"the election of the leader of {listed(list(layouts))}")
+    await watch.retry(elect, f"the election of the leader of {listed(list(layouts))}")
 
 
-async def move_leader(watch: ClusterWatch, place: TopicPartition, to: int) -> None:
+async def move_leader(watch: ClusterWatch, partition: TopicPartition, to: int) -> None:
     """Make a broker the first replica of a partition, and elect it."""
-    now = (await all_partitions(watch))[place]
+    now = (await all_partitions(watch))[partition]
     if now.leader != to:
-        others = sorted((each for each in now.replicas if each != to), key=now.leader.__ne__)
+        others = sorted(
+            (replica for replica in now.replicas if replica != to), key=now.leader.__ne__
+        )
         replicas = now.replicas if now.replicas[0] == to else (to, *others)[: len(now.replicas)]
         if replicas != now.replicas:
-            await reassign(watch, place, replicas)
-        await elect_preferred(watch, {place: replicas})
+            await reassign(watch, partition, replicas)
+        await elect_preferred(watch, {partition: replicas})

@@ -6,12 +6,12 @@ from collections.abc import Collection, Sequence
 from random import Random
 
 from minikafka.bench.experiment import ExperimentFailed
-from minikafka.bench.fault_kinds import BrokerRole, broker_role
+from minikafka.bench.fault_kinds import BrokerRole, parse_broker_role
 from minikafka.bench.run.cluster_watch import ClusterWatch
 from minikafka.core.base.ids import TopicPartition
 
 
-async def chosen_endpoints(
+async def resolve_endpoints(
     watch: ClusterWatch,
     names: Sequence[int | str],
     draws: Random,
@@ -28,61 +28,64 @@ async def chosen_endpoints(
     Raises:
         ExperimentFailed: a broker does not exist, or a role got no broker.
     """
-    found: list[int | str] = []
+    endpoints: list[int | str] = []
     for name in names:
-        role = broker_role(name) if isinstance(name, str) else None
+        role = parse_broker_role(name) if isinstance(name, str) else None
         if isinstance(name, int) and name not in watch.brokers:
             raise ExperimentFailed(
                 f"there is no broker {name}: the ids are {sorted(watch.brokers)}"
             )
         if role is None:
-            found.append(name)
+            endpoints.append(name)
         elif role.role == "coordinator of":
-            found.append(await watch.coordinator(role.of))
+            endpoints.append(await watch.coordinator(role.of))
         else:
 
-            async def ask(*_: object, role: BrokerRole = role) -> list[int] | None:
-                return _brokers(watch, role, draws, taken) or None
+            async def find_brokers(*_: object, role: BrokerRole = role) -> list[int] | None:
+                return _brokers_with_role(watch, role, draws, taken) or None
 
-            brokers = await watch.attempt(ask, f"the wait for a broker that is {name!r}")
-            found += brokers[:1] if single and role.role == "not controller" else brokers
-    return list(dict.fromkeys(found))
+            brokers = await watch.retry(find_brokers, f"the wait for a broker that is {name!r}")
+            endpoints += brokers[:1] if single and role.role == "not controller" else brokers
+    return list(dict.fromkeys(endpoints))
 
 
-def _brokers(
+def _brokers_with_role(
     watch: ClusterWatch, role: BrokerRole, draws: Random, taken: Collection[object]
 ) -> list[int]:
-    everyone = sorted(watch.brokers)
+    all_brokers = sorted(watch.brokers)
     controller = watch.controller
-    sound = sorted(watch.sound())
+    healthy = sorted(watch.healthy_brokers())
     if role.role == "controller":
-        return [each for each in sound if each == controller]
+        return [broker for broker in healthy if broker == controller]
     if role.role == "not controller":
-        leaders = {each.leader for each in watch.partitions.values()}
-        others = [each for each in sound if controller not in (each, None)]
-        return sorted(others, key=lambda each: each not in leaders)
+        leaders = {state.leader for state in watch.partitions.values()}
+        others = [broker for broker in healthy if controller not in (broker, None)]
+        return sorted(others, key=lambda broker: broker not in leaders)
     if role.role == "rack":
-        racks = {each: watch.brokers[each].rack for each in everyone}
+        racks = {broker: watch.brokers[broker].rack for broker in all_brokers}
         if role.of not in racks.values():
             raise ExperimentFailed(f"no broker is in the rack {role.of!r}")
-        return [each for each in everyone if racks[each] == role.of]
+        return [broker for broker in all_brokers if racks[broker] == role.of]
     if role.role in ("others", "each", "all"):
-        return [each for each in everyone if each not in taken or role.role == "all"]
+        return [broker for broker in all_brokers if broker not in taken or role.role == "all"]
     if role.role == "random":
-        return draws.sample(sound, min(1, len(sound)))
-    return _replicas(watch, role, sound)
+        return draws.sample(healthy, min(1, len(healthy)))
+    return _replicas_with_role(watch, role, healthy)
 
 
-def _replicas(watch: ClusterWatch, role: BrokerRole, sound: Collection[int]) -> list[int]:
+def _replicas_with_role(
+    watch: ClusterWatch, role: BrokerRole, healthy: Collection[int]
+) -> list[int]:
     topic, _, number = role.of.rpartition("-")
     state = watch.partitions[TopicPartition(topic, int(number))]
     if state.leader < 0 or state.leader in watch.down:
         return []
     if role.role == "leader of":
         return [state.leader]
-    followers = [each for each in state.replicas if each != state.leader]
+    followers = [broker for broker in state.replicas if broker != state.leader]
     if role.role == "followers of":
         return followers
     return sorted(
-        (each for each in followers if each in sound), key=lambda each: each == watch.controller
+        (broker for broker in followers if broker in healthy),
+        key=lambda broker: broker == watch.controller,
     )[:1]

@@ -116,28 +116,31 @@ class Observations:
         self._faults = faults
         self._configs = configs
         self._has_elr = has_elr
-        self._places = {str(place): place for place in ledger.ends}
+        self._partitions = {str(partition): partition for partition in ledger.ends}
         self._roles: dict[TopicPartition, list[RoleChange]] = {
-            place: [] for place in ledger.ends
+            partition: [] for partition in ledger.ends
         }
         for change in roles:
-            if change.of in self._places:
-                self._roles[self._places[change.of]].append(change)
+            if change.of in self._partitions:
+                self._roles[self._partitions[change.of]].append(change)
         self._largest_isr = {
-            place: max(len(role.isr) for role in roles) for place, roles in self._roles.items()
+            partition: max(len(role.isr) for role in roles)
+            for partition, roles in self._roles.items()
         }
-        self._elections = {place: list(self._find_elections(place)) for place in ledger.ends}
+        self._elections = {
+            partition: list(self._find_elections(partition)) for partition in ledger.ends
+        }
 
-    def role_at(self, place: TopicPartition, at_s: float) -> RoleChange:
+    def role_at(self, partition: TopicPartition, at_s: float) -> RoleChange:
         """Return the leader and the ISR of a partition at a time."""
-        roles = self._roles[place]
-        return roles[max(0, bisect_right(roles, at_s, key=lambda each: each.at_s) - 1)]
+        roles = self._roles[partition]
+        return roles[max(0, bisect_right(roles, at_s, key=lambda role: role.at_s) - 1)]
 
-    def is_rewritten(self, place: TopicPartition) -> bool:
+    def may_have_lost_committed(self, partition: TopicPartition) -> bool:
         """Return True if a partition may have lost committed records."""
-        return any(each.kind != "failover" for each in self._elections[place])
+        return any(election.kind != "failover" for election in self._elections[partition])
 
-    def _values(
+    def _config_history(
         self, topic: str, name: str, default: str, until_s: float = math.inf
     ) -> list[str]:
         """Return the values that a config of a topic had until a time, oldest first."""
@@ -147,20 +150,21 @@ class Observations:
             if from_s <= max(0.0, until_s)
         ]
 
-    def _is_unclean(self, place: TopicPartition) -> bool:
-        return "true" in self._values(place.topic, UNCLEAN, "false")
+    def _allows_unclean_election(self, partition: TopicPartition) -> bool:
+        return "true" in self._config_history(partition.topic, UNCLEAN, "false")
 
-    def _replicas(self, place: TopicPartition) -> int:
-        return self._largest_isr[place]
+    def _replica_count(self, partition: TopicPartition) -> int:
+        return self._largest_isr[partition]
 
-    def min_isr_at(self, place: TopicPartition, at_s: float) -> int:
+    def min_isr_at(self, partition: TopicPartition, at_s: float) -> int:
         """Return the effective `min.insync.replicas` of a partition at a time."""
         return min(
-            int(self._values(place.topic, MIN_ISR, "1", at_s)[-1]), self._replicas(place)
+            int(self._config_history(partition.topic, MIN_ISR, "1", at_s)[-1]),
+            self._replica_count(partition),
         )
 
-    def _find_elections(self, place: TopicPartition) -> Iterator[LeaderChange]:
-        roles = self._roles[place]
+    def _find_elections(self, partition: TopicPartition) -> Iterator[LeaderChange]:
+        roles = self._roles[partition]
         drops = sorted((f.at_s, b) for f in self._faults if f.drops_data for b in f.brokers)
         leader = roles[0].leader
         dropped = dict[int, float]()
@@ -175,9 +179,11 @@ class Observations:
             if new.leader is not None and (
                 new.leader != leader or (is_new_epoch and leader in dropped)
             ):
-                text = f"At {new.at_s:.1f} s, broker {new.leader} became the leader of {place}"
-                if self._is_unclean(place) and new.leader not in complete:
-                    text += f", although only {_brokers(complete)} had all records."
+                text = (
+                    f"At {new.at_s:.1f} s, broker {new.leader} became the leader of {partition}"
+                )
+                if self._allows_unclean_election(partition) and new.leader not in complete:
+                    text += f", although only {_format_brokers(complete)} had all records."
                     yield LeaderChange(new.at_s, new.leader_epoch, "unclean", text)
                 elif (at_s := dropped.get(new.leader, -1.0)) >= 0:
                     text += f", after it had lost its unflushed data at {at_s:.1f} s."
@@ -190,15 +196,16 @@ class Observations:
                     complete = set()  # the log of this leader is the new truth
             for broker in set(new.isr) - set(old.isr) if new.leader is not None else ():
                 dropped.pop(broker, None)  # it has caught up
-            min_isr = self.min_isr_at(place, new.at_s)
+            min_isr = self.min_isr_at(partition, new.at_s)
             complete = set(new.isr) if len(new.isr) >= min_isr else complete | set(new.isr)
 
-    def of_loss(self, key: StreamKey, number: int, offset: int) -> OutcomeCause:
+    def explain_loss(self, key: StreamKey, number: int, offset: int) -> OutcomeCause:
         """Return why a record is missing that was acknowledged at an offset, or without one (-1).
 
         The kind "ruled out" means that no event permits the loss.
         """
-        (producer, place), log = key, self._ledger.stored[key[1]]
+        producer, partition = key
+        log = self._ledger.stored[partition]
         acks = acks_of(self._experiment.producers[producer])
         sent_s = self._ledger.streams[key].planned_s(number)
         # The record was gone at the latest when another one took its offset.
@@ -207,54 +214,68 @@ class Observations:
             index := bisect_right(log.epochs, (offset, math.inf))
         ):
             epoch = log.epochs[index - 1][1]
-        elections = [each for each in self._elections[place] if each.epoch <= epoch]
+        elections = [
+            election for election in self._elections[partition] if election.epoch <= epoch
+        ]
         # An earlier election counts if the record went to a leader that had not noticed it.
-        suspects = [each for each in elections if each.at_s > sent_s] or elections[-1:]
+        suspects = [election for election in elections if election.at_s > sent_s] or elections[
+            -1:
+        ]
         # A replica cannot have dropped a record that was sent later.
         kinds = {
-            "failover" if each.dropped_s < sent_s and acks != -1 else each.kind: each
-            for each in suspects
+            "failover"
+            if election.dropped_s < sent_s and acks != -1
+            else election.kind: election
+            for election in suspects
         }
         if acks != 1:
             kinds.pop("failover", None)
         if acks == 0:
             kinds["unconfirmed"] = LeaderChange(0.0, 0, "", "")
-        evidence = " ".join(each.text for each in kinds.values()).strip()
-        if acks == -1 and not self.is_rewritten(place) and not self._is_unclean(place):
+        evidence = " ".join(election.text for election in kinds.values()).strip()
+        if (
+            acks == -1
+            and not self.may_have_lost_committed(partition)
+            and not self._allows_unclean_election(partition)
+        ):
             return OutcomeCause(
                 "lost", "ruled out", cure="On minikafka, this is a bug: please report the file."
             )
-        cure, settings = self._cure(place, acks) if kinds else ("", {})
+        cure, settings = self._suggest_safe_settings(partition, acks) if kinds else ("", {})
         kind = next(iter(kinds)) if len(kinds) == 1 else "unknown"
         return OutcomeCause("lost", kind, _LOSSES.get(kind, ""), evidence, cure, settings)
 
-    def _cure(self, place: TopicPartition, acks: int) -> tuple[str, dict[str, Any]]:
+    def _suggest_safe_settings(
+        self, partition: TopicPartition, acks: int
+    ) -> tuple[str, dict[str, Any]]:
         """Return the settings with which the partition keeps its records through these faults."""
         settings: dict[str, Any] = {} if acks == -1 else {"acks": "all"}
-        if self.is_rewritten(place):
-            settings |= {UNCLEAN: "false"} if self._is_unclean(place) else {}
-            replicas = {broker for each in self._roles[place] for broker in each.isr}
+        if self.may_have_lost_committed(partition):
+            settings |= {UNCLEAN: "false"} if self._allows_unclean_election(partition) else {}
+            replicas = {broker for role in self._roles[partition] for broker in role.isr}
             crashes = [
                 f
                 for f in self._faults
                 if f.do in ("crash", "replace_disk") and replicas & {*f.brokers}
             ]
             # Kafka's guarantee holds for fewer unclean shutdowns than the minimum (KIP-966).
-            needed = 1 + len({broker for each in crashes for broker in each.brokers})
-            if any(each.drops_data for each in crashes):
-                if needed > self._replicas(place):
+            needed = 1 + len({broker for crash in crashes for broker in crash.brokers})
+            if any(crash.drops_data for crash in crashes):
+                if needed > self._replica_count(partition):
                     cure = "Every replica crashed. Keep more replicas than can fail together."
                     if all(crash.do == "crash" for crash in crashes):
                         cure += " With flush.messages=1, a replica keeps its records through a power loss."
                     return cure, {}
                 if not self._has_elr:
                     return "", {}
-                lowest = min(map(int, self._values(place.topic, MIN_ISR, "1")))
+                lowest = min(map(int, self._config_history(partition.topic, MIN_ISR, "1")))
                 settings |= {MIN_ISR: needed} if needed > lowest else {}
         names = format_list(f"{name}={value}" for name, value in settings.items())
         return f"Set {names}." if settings else "", settings
 
-    def of_retry(self, of: Literal["duplicated", "reordered"], producer: int) -> OutcomeCause:
+    def explain_retry(
+        self, of: Literal["duplicated", "reordered"], producer: int
+    ) -> OutcomeCause:
         """Return why the log differs from the records that the run gave to the client in order."""
         plan = self._experiment.producers[producer]
         if of == "reordered" and any(
@@ -269,17 +290,17 @@ class Observations:
         cure = "Set enable.idempotence=true, which needs acks=all."
         return OutcomeCause(of, "retry", _RETRIES[of], "", cure, settings)
 
-    def of_skips(
+    def explain_skips(
         self, group: str, key: StreamKey, skipped: NumberRanges
     ) -> Iterator[OutcomeCause]:
         """Yield why a group has passed some records of a stream without processing them."""
-        place = key[1]
+        partition = key[1]
         account = self._ledger.groups[group]
-        log = self._ledger.stored[place]
-        jumps = account.jumps[place]
+        log = self._ledger.stored[partition]
+        jumps = account.jumps[partition]
         plans = [plan for plan in self._experiment.consumers if plan.group == group]
         is_automatic = any(
-            not (CommitPolicy.of(p.commit).every or is_transactional(p)) for p in plans
+            not (CommitPolicy.parse(p.commit).every or is_transactional(p)) for p in plans
         )
         parts = list(log.offsets(key[0], skipped))
         suspects: dict[tuple[int, SkippedRange | None], None] = {}
@@ -293,23 +314,25 @@ class Observations:
                 "retention": passed and offset < log.start,
                 "latest": passed and any(map(starts_at_end, plans)),
                 "auto-commit": passed and is_automatic and account.kills > passed.kills,
-                "truncation": self.is_rewritten(place),
+                "truncation": self.may_have_lost_committed(partition),
             }
-            yield _only_cause("skipped", group, {k: _SKIPS[k] for k in events if events[k]})
+            yield _single_cause_or_unknown(
+                "skipped", group, {k: _SKIPS[k] for k in events if events[k]}
+            )
 
-    def of_repeats(self, group: str) -> Iterator[OutcomeCause]:
+    def explain_repeats(self, group: str) -> Iterator[OutcomeCause]:
         """Yield a cause for each kind of event after which the group processed records again."""
-        for place, kind in self._ledger.groups[group].repeat_reasons:
+        for partition, kind in self._ledger.groups[group].repeat_reasons:
             kinds = {kind: _REPEATS[kind]} if kind in _REPEATS else {}
             # The run does not see commits, so it cannot tell a missing commit from a lost one.
-            if self.is_rewritten(place):
+            if self.may_have_lost_committed(partition):
                 kinds["truncation"] = _REPEATS["truncation"]
             elif kind != "copy" and kinds and any(fault.drops_data for fault in self._faults):
                 kinds["lost-commit"] = _REPEATS["lost-commit"]
-            yield _only_cause("repeated", group, kinds)
+            yield _single_cause_or_unknown("repeated", group, kinds)
 
 
-def _only_cause(
+def _single_cause_or_unknown(
     of: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, tuple[str, str]]
 ) -> OutcomeCause:
     """Return the only possible cause, given with its reason and cure, or else "unknown"."""
@@ -320,5 +343,5 @@ def _only_cause(
     return OutcomeCause(of, "unknown", evidence=reasons and f"Either {reasons}.", group=group)
 
 
-def _brokers(ids: set[int]) -> str:
-    return f"broker{'s' * (len(ids) > 1)} {format_list(sorted(ids))}"
+def _format_brokers(ids: set[int]) -> str:
+    return f"broker{'s' if len(ids) > 1 else ''} {format_list(sorted(ids))}"

@@ -37,7 +37,9 @@ TIMEOUT_S = 120.0
 """The time limit of each wait for the cluster. Brokers start slowly on a busy machine."""
 ROLE_CHANGES_MAX = 50_000
 _REQUEST_S = 3.0
-_OFTEN_S, _SELDOM_S, _EAGER_S = 0.05, 1.0, 3.0
+_OFTEN_S = 0.05
+_SELDOM_S = 1.0
+_EAGER_S = 3.0
 """The polls time each change of a role, so they are frequent for a while after a fault."""
 
 
@@ -84,9 +86,9 @@ class ClusterWatch:
         """Return the seconds since the start of the load."""
         return self._time() - self.zero_s
 
-    def sound(self) -> list[int]:
+    def healthy_brokers(self) -> list[int]:
         """Return the brokers that have no fault now."""
-        return [each for each in self.brokers if each not in self.struck]
+        return [broker for broker in self.brokers if broker not in self.struck]
 
     @asynccontextmanager
     async def client(self, timeout_s: float = _REQUEST_S) -> AsyncIterator[RemoteCluster]:
@@ -99,31 +101,31 @@ class ClusterWatch:
             await client.close()
 
     async def connect(self, brokers: int) -> None:
-        """Wait until the metadata names so many brokers."""
+        """Wait until the metadata lists at least this number of brokers."""
 
-        async def names_all(client: RemoteCluster, _: int) -> bool:
+        async def lists_all_brokers(client: RemoteCluster, _: int) -> bool:
             client.brokers = {}
             await client.topics([])
             self.brokers |= client.brokers
             return len(self.brokers) >= brokers
 
-        await self.attempt(names_all, f"the start of {brokers} brokers")
+        await self.retry(lists_all_brokers, f"the start of {brokers} brokers")
 
-    async def refresh(self) -> None:
-        """Begin again to ask: at the start, and after a change of `struck`."""
+    async def restart_polling(self) -> None:
+        """Restart the polling tasks. Call this at the start and whenever `struck` changes."""
         self._eager_until_s = self._time() + _EAGER_S
-        steps = (self._ask_metadata, self._ask_quorum, self._ask_coordinators)
+        steps = (self._poll_metadata, self._poll_quorum, self._poll_coordinators)
         polls = [
-            *map(self._repeat, steps),
-            *map(self._follow_own_view, self.links.behind_cuts()),
+            *map(self._poll_forever, steps),
+            *map(self._track_stale_leadership, self.links.brokers_with_cut_links()),
         ]
-        await self._replace([asyncio.create_task(poll) for poll in polls])
+        await self._replace_poll_tasks([asyncio.create_task(poll) for poll in polls])
 
     async def close(self) -> None:
-        """Stop asking."""
-        await self._replace([])
+        """Stop polling."""
+        await self._replace_poll_tasks([])
 
-    async def _replace(self, new: list[asyncio.Task[None]]) -> None:
+    async def _replace_poll_tasks(self, new: list[asyncio.Task[None]]) -> None:
         tasks = self._tasks
         self._tasks = new
         for task in tasks:
@@ -132,16 +134,18 @@ class ClusterWatch:
             if isinstance(ended, Exception):
                 raise ended
 
-    def begin(self) -> None:
-        """Let the time and the list of changes begin now."""
+    def mark_load_start(self) -> None:
+        """Reset the clock to zero, and restart the history from the current state."""
         self.zero_s = self._time()
         self.changes = [RoleChange(0.0, "controller", self.controller)]
         self.coordinators = {
-            name: [(0.0, each[-1][1])] for name, each in self.coordinators.items()
+            name: [(0.0, history[-1][1])] for name, history in self.coordinators.items()
         }
-        self.changes += [self._role(place, 0.0) for place in self.partitions]
+        self.changes += [
+            self._make_role_change(partition, 0.0) for partition in self.partitions
+        ]
 
-    async def attempt(
+    async def retry(
         self,
         step: Callable[[RemoteCluster, int], Awaitable[T | None]],
         what: str,
@@ -149,7 +153,7 @@ class ClusterWatch:
     ) -> T:
         """Repeat a step with a broker that has no fault, until it returns a value.
 
-        None and False are no values.
+        The step is also retried if it returns None or False.
 
         Raises:
             ExperimentFailed: after `timeout_s`, or for an error that a retry does not repair.
@@ -161,10 +165,10 @@ class ClusterWatch:
             try:
                 async with self.client(10 * _REQUEST_S) as client:
                     # Any broker forwards requests to the controller.
-                    client.controller = self._informant(failures)
-                    found = await step(client, client.controller)
-                if found is not None and found is not False:
-                    return found
+                    client.controller = self._choose_broker_to_query(failures)
+                    result = await step(client, client.controller)
+                if result is not None and result is not False:
+                    return result
             except (KafkaError, OSError) as error:
                 if isinstance(error, KafkaError) and not error.retriable:
                     raise ExperimentFailed(f"{what} failed: {error}") from error
@@ -173,16 +177,16 @@ class ClusterWatch:
             await asyncio.sleep(2 * _OFTEN_S)
         raise ExperimentFailed(f"{what} took more than {timeout_s:g} s{reason}")
 
-    async def describe(
+    async def describe_partitions(
         self, client: RemoteCluster, broker: int, topics: Sequence[str] | None
     ) -> dict[TopicPartition, RemotePartition]:
         """Return the partitions of some topics, or of all, as one broker reports them."""
-        answer = await client.request(broker, ApiKey.METADATA, _metadata_request(topics))
-        for each in answer.brokers:
-            self.brokers[int(each.node_id)] = RemoteBroker(
-                each.node_id, each.host, each.port, each.rack
+        response = await client.request(broker, ApiKey.METADATA, _metadata_request(topics))
+        for node in response.brokers:
+            self.brokers[int(node.node_id)] = RemoteBroker(
+                node.node_id, node.host, node.port, node.rack
             )
-        return _partitions_in(answer)
+        return _parse_partitions(response)
 
     @staticmethod
     def are_in_sync(partitions: Mapping[TopicPartition, RemotePartition]) -> bool:
@@ -198,76 +202,82 @@ class ClusterWatch:
 
         async def are_ready(client: RemoteCluster, informant: int) -> bool:
             for broker in dict.fromkeys((informant, *brokers)):
-                everything = await self.describe(client, broker, None)
-                if not set(self.topics) <= {place.topic for place in everything}:
+                everything = await self.describe_partitions(client, broker, None)
+                if not set(self.topics) <= {partition.topic for partition in everything}:
                     return False
-                for place, each in everything.items():
-                    absent = set(each.replicas).intersection(brokers or each.replicas)
-                    is_watched = place.topic in self.topics or place.topic.startswith("__")
-                    if is_watched and absent and (each.leader < 0 or absent - set(each.isr)):
+                for partition, state in everything.items():
+                    absent = set(state.replicas).intersection(brokers or state.replicas)
+                    is_watched = partition.topic in self.topics or partition.topic.startswith(
+                        "__"
+                    )
+                    if is_watched and absent and (state.leader < 0 or absent - set(state.isr)):
                         return False
-            await self._ask_metadata(client, informant)
+            await self._poll_metadata(client, informant)
             return True
 
-        await self.attempt(are_ready, "the wait for all replicas to be in sync")
+        await self.retry(are_ready, "the wait for all replicas to be in sync")
 
     async def coordinator(self, group: str) -> int:
         """Return the coordinator of a group; wait for one."""
 
-        ask = partial(self.find_coordinator, group)
-        return await self.attempt(ask, f"the search for the coordinator of {group}")
+        fetch = partial(self.find_coordinator, group)
+        return await self.retry(fetch, f"the search for the coordinator of {group}")
 
     async def find_coordinator(
         self, group: str, client: RemoteCluster, broker: int
     ) -> int | None:
         """Ask one broker for the coordinator of a group; None if the group has none now."""
         shape: Shape = {"key": group, "key_type": 0}
-        answer = await client.request(broker, ApiKey.FIND_COORDINATOR, shape, 3)
-        found = None
-        if answer.error_code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
-            check(answer.error_code)
-            found = int(answer.node_id)
+        response = await client.request(broker, ApiKey.FIND_COORDINATOR, shape, 3)
+        coordinator = None
+        if response.error_code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
+            check(response.error_code)
+            coordinator = int(response.node_id)
         changes = self.coordinators.setdefault(group, [])
-        if not changes or changes[-1][1] != found:
-            changes.append((self.now_s(), found))
-        return found
+        if not changes or changes[-1][1] != coordinator:
+            changes.append((self.now_s(), coordinator))
+        return coordinator
 
-    async def _ask_coordinators(self, client: RemoteCluster, broker: int) -> None:
+    async def _poll_coordinators(self, client: RemoteCluster, broker: int) -> None:
         for group in list(self.coordinators):
             await self.find_coordinator(group, client, broker)
 
     async def configs(self, of: str | None) -> dict[str, str]:
         """Return the configs of a topic, or of a broker; none if the login may not read them."""
 
-        async def ask(client: RemoteCluster, broker: int) -> dict[str, str]:
-            return {each.name: each.value or "" for each in await client.configs(of or broker)}
+        async def fetch(client: RemoteCluster, broker: int) -> dict[str, str]:
+            return {
+                config.name: config.value or "" for config in await client.configs(of or broker)
+            }
 
         try:
-            return await self.attempt(ask, "the request for configs")
+            return await self.retry(fetch, "the request for configs")
         except ExperimentFailed:
             return {}
 
-    def _informant(self, failures: int) -> int:
+    def _choose_broker_to_query(self, failures: int) -> int:
         """Return the controller, which has the newest metadata, or after failures another."""
-        sound = self.sound() or [*self.brokers, -1]
+        healthy = self.healthy_brokers() or [*self.brokers, -1]
         # A cut link does not depose a controller that still reaches a majority.
         for voter in self.links.possible_controllers(self.voters):
             if voter == self.controller and voter in self.struck:
-                sound.append(voter)
-        sound.sort(key=lambda each: (each != self.controller, each < 0, each))
-        return sound[failures % len(sound)]
+                healthy.append(voter)
+        healthy.sort(key=lambda broker: (broker != self.controller, broker < 0, broker))
+        return healthy[failures % len(healthy)]
 
-    async def _repeat(self, step: Callable[[RemoteCluster, int], Awaitable[None]]) -> None:
+    async def _poll_forever(
+        self, step: Callable[[RemoteCluster, int], Awaitable[None]]
+    ) -> None:
         failures = 0
         async with self.client() as client:
             while True:
                 try:
-                    await step(client, self._informant(failures))
+                    await step(client, self._choose_broker_to_query(failures))
                 except (KafkaError, OSError):
                     failures += 1
                 is_eager = self._time() < self._eager_until_s or self.controller in self.struck
-                if step != self._ask_quorum:
-                    leaders = {each.leader for each in self.partitions.values()}
+                if step != self._poll_quorum:
+                    leaders = {state.leader for state in self.partitions.values()}
                     is_eager |= bool(self.struck & leaders)
                     is_changing = self.struck or not self.are_in_sync(self.partitions)
                     calm_s = _SELDOM_S / 4 if is_changing else _SELDOM_S
@@ -275,23 +285,25 @@ class ClusterWatch:
                     calm_s = _SELDOM_S
                 await asyncio.sleep(_OFTEN_S if is_eager else calm_s)
 
-    async def _ask_metadata(self, client: RemoteCluster, broker: int) -> None:
-        for place, new in (await self.describe(client, broker, self.topics)).items():
-            old = self.partitions.get(place)
+    async def _poll_metadata(self, client: RemoteCluster, broker: int) -> None:
+        for partition, new in (
+            await self.describe_partitions(client, broker, self.topics)
+        ).items():
+            old = self.partitions.get(partition)
             if old is None or new.leader_epoch >= old.leader_epoch:
-                self.partitions[place] = new
+                self.partitions[partition] = new
                 if old is None or replace(old, replicas=new.replicas) != new:
-                    self._changed(self._role(place, self.now_s()))
+                    self._record_change(self._make_role_change(partition, self.now_s()))
 
-    async def _follow_own_view(self, broker: int) -> None:
+    async def _track_stale_leadership(self, broker: int) -> None:
         """Note for how long a broker acts as the leader of partitions that it has lost."""
         async with self.client() as client:
             while True:
                 with suppress(KafkaError, OSError):
-                    answer = await client.request(
+                    response = await client.request(
                         broker, ApiKey.METADATA, _metadata_request(self.topics)
                     )
-                    for partition, own in _partitions_in(answer).items():
+                    for partition, own in _parse_partitions(response).items():
                         newest = self.partitions.get(partition, own)
                         if (
                             own.leader == broker != newest.leader
@@ -303,26 +315,29 @@ class ClusterWatch:
                             self.replaced_leaders[key] = (first_s, now_s)
                 await asyncio.sleep(_SELDOM_S / 4)
 
-    async def _ask_quorum(self, client: RemoteCluster, broker: int) -> None:
+    async def _poll_quorum(self, client: RemoteCluster, broker: int) -> None:
         """Metadata names any broker as the controller; DescribeQuorum names the real one."""
         asked = {"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}
-        answer = await client.request(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [asked]})
-        check(answer.error_code)
-        found = answer.topics[0].partitions[0]
-        check(found.error_code)
-        self.voters = [int(voter.replica_id) for voter in found.current_voters]
-        if found.leader_id >= 0 and found.leader_epoch > self._controller_epoch:
-            self._controller_epoch, self.controller = found.leader_epoch, int(found.leader_id)
-            self._changed(RoleChange(round(self.now_s(), 3), "controller", self.controller))
+        response = await client.request(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [asked]})
+        check(response.error_code)
+        quorum = response.topics[0].partitions[0]
+        check(quorum.error_code)
+        self.voters = [int(voter.replica_id) for voter in quorum.current_voters]
+        if quorum.leader_id >= 0 and quorum.leader_epoch > self._controller_epoch:
+            self._controller_epoch = quorum.leader_epoch
+            self.controller = int(quorum.leader_id)
+            self._record_change(
+                RoleChange(round(self.now_s(), 3), "controller", self.controller)
+            )
 
-    def _role(self, place: TopicPartition, at_s: float) -> RoleChange:
-        state = self.partitions[place]
+    def _make_role_change(self, partition: TopicPartition, at_s: float) -> RoleChange:
+        state = self.partitions[partition]
         leader = None if state.leader < 0 else state.leader
         return RoleChange(
-            round(at_s, 3), str(place), leader, list(state.isr), state.leader_epoch
+            round(at_s, 3), str(partition), leader, list(state.isr), state.leader_epoch
         )
 
-    def _changed(self, change: RoleChange) -> None:
+    def _record_change(self, change: RoleChange) -> None:
         if len(self.changes) < ROLE_CHANGES_MAX:
             self.changes.append(change)
         for listener in self.on_change:
@@ -334,7 +349,7 @@ def _metadata_request(topics: Sequence[str] | None) -> Shape:
     return {"topics": wanted, "allow_auto_topic_creation": False}
 
 
-def _partitions_in(metadata: Any) -> dict[TopicPartition, RemotePartition]:
+def _parse_partitions(metadata: Any) -> dict[TopicPartition, RemotePartition]:
     partitions = {}
     for topic in metadata.topics:
         for state in sorted(topic.partitions, key=lambda state: state.partition_index):

@@ -32,19 +32,19 @@ class BenchCluster:
     """A cluster that has been started.
 
     Attributes:
-        cause: carries a fault out, and returns the result of its method.
+        apply_fault: carries a fault out, and returns the result of its method.
         login: TLS and SASL, by the names of the Java client.
         is_kept: True if the cluster outlives the run.
     """
 
     servers: str
-    cause: Callable[[Fault], Awaitable[Any]]
+    apply_fault: Callable[[Fault], Awaitable[Any]]
     login: dict[str, str] | None = None
     registry: str = ""
     is_kept: bool = False
 
 
-def own_cluster(
+def wrap_local_cluster(
     cluster: AsyncCluster, plan: ClusterPlan, machines: object = None
 ) -> BenchCluster:
     """Return a started cluster of this process.
@@ -53,29 +53,29 @@ def own_cluster(
         machines: the simulation, in which a new broker needs a machine; None on sockets.
     """
 
-    async def cause(fault: Fault) -> Any:
+    async def apply_fault(fault: Fault) -> Any:
         result = fault.apply(machines if machines and fault.name == "add_broker" else cluster)
         return await result if inspect.isawaitable(result) else result
 
     login = cluster.client_settings("java") if plan.security else None
     registry = cluster.schema_registry_url if plan.schema_registry else ""
-    return BenchCluster(cluster.bootstrap_servers, cause, login, registry)
+    return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry)
 
 
 @asynccontextmanager
-async def bench_cluster(experiment: Experiment) -> AsyncIterator[BenchCluster]:
+async def open_bench_cluster(experiment: Experiment) -> AsyncIterator[BenchCluster]:
     """Yield the cluster of an experiment on sockets, and end it afterwards."""
     plan = experiment.cluster
     if plan.bootstrap_servers is not None:
         login = {name: config_text(value) for name, value in plan.client_config.items()}
-        cause = partial(_run_command, plan, experiment.folder)
-        yield BenchCluster(plan.bootstrap_servers, cause, login or None, is_kept=True)
+        apply_fault = partial(_run_command, plan, experiment.folder)
+        yield BenchCluster(plan.bootstrap_servers, apply_fault, login or None, is_kept=True)
     elif plan.processes:
         with tempfile.TemporaryDirectory(prefix="minikafka-bench-") as folder:
             brokers = _Processes(plan, folder)
             try:
                 await brokers.start()
-                yield BenchCluster(brokers.servers, brokers.cause)
+                yield BenchCluster(brokers.servers, brokers.apply_fault)
             finally:
                 await brokers.close()
     else:
@@ -91,14 +91,14 @@ async def bench_cluster(experiment: Experiment) -> AsyncIterator[BenchCluster]:
             seed=experiment.seed,
             transport="tcp",
         ) as cluster:
-            yield own_cluster(cluster, plan)
+            yield wrap_local_cluster(cluster, plan)
 
 
 def free_ports(count: int) -> list[int]:
     """Return ports that are free now."""
     with ExitStack() as stack:
-        made = (socket.create_server((_HOST, 0)) for _ in range(count))
-        return [stack.enter_context(each).getsockname()[1] for each in made]
+        listeners = (socket.create_server((_HOST, 0)) for _ in range(count))
+        return [stack.enter_context(listener).getsockname()[1] for listener in listeners]
 
 
 def command_for(plan: ClusterPlan, fault: Fault) -> str:
@@ -119,9 +119,9 @@ async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
         process.abandon()  # a broker that the command has started must run on
         raise ExperimentFailed(f"`{command}` did not end within {TIMEOUT_S:g} s")
     if process.exit_code:
-        said = " | ".join(process.tail[-2_000:].splitlines())
+        output = " | ".join(process.tail[-2_000:].splitlines())
         raise ExperimentFailed(
-            f"`{command}` failed with {how_it_ended(process.exit_code)}: {said}"
+            f"`{command}` failed with {how_it_ended(process.exit_code)}: {output}"
         )
 
 
@@ -133,8 +133,8 @@ class _Processes:
         self._folder = folder
         ports = free_ports(2 * plan.brokers)
         ids = range(1, plan.brokers + 1)
-        self._addresses = {each: f"{_HOST}:{ports.pop()}" for each in ids}
-        self._voters = ",".join(f"{each}@{_HOST}:{ports.pop()}" for each in ids)
+        self._addresses = {broker: f"{_HOST}:{ports.pop()}" for broker in ids}
+        self._voters = ",".join(f"{broker}@{_HOST}:{ports.pop()}" for broker in ids)
         self._running: dict[int, BenchProcess] = {}
         self.servers = ",".join(self._addresses.values())
 
@@ -146,7 +146,7 @@ class _Processes:
         while self._running:
             await self._running.popitem()[1].kill()
 
-    async def cause(self, fault: Fault) -> None:
+    async def apply_fault(self, fault: Fault) -> None:
         assert isinstance(fault, BrokerFault)
         broker = int(fault.broker)
         if (fault.name == "restart") == (broker in self._running):

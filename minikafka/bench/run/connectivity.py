@@ -23,15 +23,15 @@ class Connectivity:
         """Return the fault that keeps a broker from running."""
         return self._outages.get(broker)
 
-    def cut(self, one: int, other: int) -> FaultSpan | None:
+    def fault_cutting_link(self, one: int, other: int) -> FaultSpan | None:
         """Return the fault that has cut the link between two brokers."""
         return self._cuts.get(frozenset((one, other))) if one != other else None
 
-    def barrier(self, one: int, other: int) -> FaultSpan | None:
+    def fault_between(self, one: int, other: int) -> FaultSpan | None:
         """Return a fault that keeps two brokers from exchanging requests."""
-        return self.outage(one) or self.outage(other) or self.cut(one, other)
+        return self.outage(one) or self.outage(other) or self.fault_cutting_link(one, other)
 
-    def behind_cuts(self) -> list[int]:
+    def brokers_with_cut_links(self) -> list[int]:
         """Return the running brokers that have a cut link."""
         return sorted({broker for link in self._cuts for broker in link} - self._outages.keys())
 
@@ -40,5 +40,5 @@ class Connectivity:
         return [
             voter
             for voter in voters
-            if 2 * sum(not self.barrier(voter, other) for other in voters) > len(voters)
+            if 2 * sum(not self.fault_between(voter, other) for other in voters) > len(voters)
         ]

@@ -19,9 +19,9 @@ from minikafka.bench.fault_kinds import (
     SIDES,
     UNDO,
     SetConfig,
-    is_of_client,
-    kind_on,
-    repair_of,
+    fault_class_for,
+    repair_action_for,
+    targets_client,
 )
 from minikafka.bench.results import FaultSpan
 from minikafka.bench.run.admin_requests import (
@@ -30,7 +30,7 @@ from minikafka.bench.run.admin_requests import (
     reassign,
     set_config,
 )
-from minikafka.bench.run.broker_choice import chosen_endpoints
+from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster
 from minikafka.bench.run.connectivity import Connectivity
@@ -62,7 +62,7 @@ _RETRANSMISSION_MAX_S = 120.0  # the longest retransmission timeout of TCP on Li
 
 
 @dataclass(eq=False)
-class _Strike:
+class _Injection:
     """A fault that has happened.
 
     Attributes:
@@ -110,15 +110,15 @@ class FaultRunner:
         self._draws = Seeds(experiment.seed).generator("faults")
         self.spans: list[FaultSpan] = []
         self.notes: list[str] = []
-        self._strikes: list[_Strike] = []
+        self._injections: list[_Injection] = []
         self._begun: Counter[int] = Counter()
-        self._active: list[_Strike] = []
-        self._failing_over: list[_Strike] = []
+        self._active: list[_Injection] = []
+        self._failing_over: list[_Injection] = []
         self._changes: list[asyncio.Task[Any]] = []
-        watch.on_change.append(self._time_roles)
-        ledger.on_acked.append(self._time_writes)
-        ledger.phase_of = self._phase_of
-        self._last: _Strike | None = None
+        watch.on_change.append(self._record_election_times)
+        ledger.on_acked.append(self._record_write_recovery)
+        ledger.phase_of = self._failover_phase_at
+        self._last: _Injection | None = None
 
     async def run(self) -> None:
         """Cause all faults. A step without `at` follows the step before it."""
@@ -126,24 +126,32 @@ class FaultRunner:
             async with asyncio.TaskGroup() as group:
                 previous = None
                 for step in self._experiment.faults:
-                    previous = group.create_task(self._step(step, previous))
+                    previous = group.create_task(self._run_step(step, previous))
 
-    async def finish_changes(self) -> None:
+    async def wait_for_pending_changes(self) -> None:
         """Wait for the faults and repairs that were under way when `run` was cancelled."""
         await asyncio.gather(*self._changes, return_exceptions=True)
 
     async def repair_all(self) -> None:
         """End the faults that last, after `run` has ended or was cancelled."""
-        await self.finish_changes()
+        await self.wait_for_pending_changes()
         while self._active:
-            strikes = [each for each in self._active if each.step is self._active[-1].step]
-            await self._shielded(*(self._repair(each, is_shown=False) for each in strikes))
+            injections = [
+                injection
+                for injection in self._active
+                if injection.step is self._active[-1].step
+            ]
+            await self._run_shielded(
+                *(self._repair(injection, is_shown=False) for injection in injections)
+            )
 
     def spans_until_repair(self) -> list[FaultSpan]:
         """Return `spans` with the repairs that followed the load, which a pause can outlast."""
         return [
-            structs.replace(strike.span, ended_s=strike.span.ended_s or strike.repaired_s)
-            for strike in self._strikes
+            structs.replace(
+                injection.span, ended_s=injection.span.ended_s or injection.repaired_s
+            )
+            for injection in self._injections
         ]
 
     def in_transit_s(self) -> float:
@@ -152,13 +160,13 @@ class FaultRunner:
         names = {plan.name for plan in self._experiment.producers}
         until_s = now_s
         first_s = now_s
-        for strike in self._strikes:
-            link = strike.fault
+        for injection in self._injections:
+            link = injection.fault
             if isinstance(link, NetworkPartition | SetLink) and names.intersection(
                 link.endpoints
             ):
-                end_s = strike.span.ended_s or now_s
-                first_s = min(first_s, strike.span.at_s)
+                end_s = injection.span.ended_s or now_s
+                first_s = min(first_s, injection.span.at_s)
                 # TCP doubles its pauses, so it can stay silent for as long as the link was bad.
                 held_s = min(end_s - first_s, _RETRANSMISSION_MAX_S)
                 if isinstance(link, SetLink) and (link.bandwidth, link.loss) == (None, None):
@@ -169,20 +177,28 @@ class FaultRunner:
                 until_s = max(until_s, end_s + held_s)
         return until_s - now_s
 
-    def tend(self) -> None:
+    def end_exhausted_faults(self) -> None:
         """End the faults of requests that have hit as many requests as they should."""
-        for strike in [each for each in self._active if getattr(each.rule, "exhausted", False)]:
-            strike.span.ended_s = round(self._watch.now_s(), 3)
-            self._forget(strike)
+        for injection in [
+            injection
+            for injection in self._active
+            if getattr(injection.rule, "exhausted", False)
+        ]:
+            injection.span.ended_s = round(self._watch.now_s(), 3)
+            self._deactivate_fault(injection)
 
-    def not_covered(self) -> dict[str, str]:
+    def skipped_fault_reasons(self) -> dict[str, str]:
         """Return the reason for each fault of the file that did not take place, or not in full."""
         reasons = {}
         for number, step in enumerate(self._experiment.faults, 1):
-            wanted = self._experiment.rounds * (step.repeat or 1) * len(self._turns(step))
+            wanted = (
+                self._experiment.rounds
+                * (step.repeat or 1)
+                * len(self._arguments_per_target(step))
+            )
             begun = self._begun[id(step)]
             name = f"{step.name or step.do} (fault {number})"
-            rules = [each.rule for each in self._strikes if each.step is step]
+            rules = [injection.rule for injection in self._injections if injection.step is step]
             if begun < wanted and step.do != "wait":
                 part = f"after {begun} of its {wanted} times" if begun else "before it was due"
                 reasons[name] = f"the load ended {part}"
@@ -190,197 +206,215 @@ class FaultRunner:
                 reasons[name] = "no request matched it"
         return reasons
 
-    def _turns(self, step: FaultStep) -> list[dict[str, Any]]:
+    def _arguments_per_target(self, step: FaultStep) -> list[dict[str, Any]]:
         """Return the arguments of a step: once, or for each of the targets that it hits in turn."""
         for key, value in step.arguments.items():
-            if value == ["each"] or (key == "client" and is_of_client(step)):
+            if value == ["each"] or (key == "client" and targets_client(step)):
                 targets = value if key == "client" else sorted(self._watch.brokers)
                 return [step.arguments | {key: [target]} for target in targets]
         return [step.arguments]
 
-    async def _step(self, step: FaultStep, previous: asyncio.Task[None] | None) -> None:
+    async def _run_step(self, step: FaultStep, previous: asyncio.Task[None] | None) -> None:
         if step.at is None and previous is not None:
             await asyncio.wait([previous])
         now_s = self._watch.now_s
-        due_s = now_s() + self._drawn(step.after) if step.at is None else step.at
+        due_s = now_s() + self._draw_seconds(step.after) if step.at is None else step.at
         for _ in count() if step.every and step.repeat is None else range(step.repeat or 1):
             await asyncio.sleep(max(0.0, due_s - now_s()))
-            for arguments in self._turns(step):
-                await self._once(step, arguments)
-            due_s = max(due_s + self._drawn(step.every), now_s())
+            for arguments in self._arguments_per_target(step):
+                await self._run_step_once(step, arguments)
+            due_s = max(due_s + self._draw_seconds(step.every), now_s())
             if step.every is None:
-                due_s += self._drawn(step.after)
+                due_s += self._draw_seconds(step.after)
 
-    def _drawn(self, seconds: float | list[float] | None) -> float:
+    def _draw_seconds(self, seconds: float | list[float] | None) -> float:
         return self._draws.uniform(*seconds) if isinstance(seconds, list) else seconds or 0.0
 
-    async def _once(self, step: FaultStep, arguments: dict[str, Any]) -> None:
+    async def _run_step_once(self, step: FaultStep, arguments: dict[str, Any]) -> None:
         """Cause one fault, or one for each of several brokers at once, and repair it."""
         watch = self._watch
-        is_of_cluster = step.do in FAULT_KINDS and not is_of_client(step)
-        strikes = [
-            _Strike(FaultSpan(step.do, step.do, watch.now_s()), step, fault=fault)
-            for fault in (await self._faults(step.do, arguments) if is_of_cluster else [None])
+        is_of_cluster = step.do in FAULT_KINDS and not targets_client(step)
+        injections = [
+            _Injection(FaultSpan(step.do, step.do, watch.now_s()), step, fault=fault)
+            for fault in (
+                await self._resolve_faults(step.do, arguments) if is_of_cluster else [None]
+            )
         ]
-        first = strikes[0]
+        first = injections[0]
         self._begun[id(step)] += 1
         if is_of_cluster:
-            await self._shielded(*map(self._strike_cluster, strikes))
+            await self._run_shielded(*map(self._inject_cluster_fault, injections))
         elif step.do == "join":
-            client = await self._load.join(arguments["group"])
-            self._show(first, f"{client.name} was started")
-            await self._wait(lambda: client.joined_s is None, TIMEOUT_S)
+            client = await self._load.add_group_member(arguments["group"])
+            self._record_injection(first, f"{client.name} was started")
+            await self._wait_until(lambda: client.joined_s is None, TIMEOUT_S)
         elif step.do != "wait":
             (first.span.client,) = arguments["client"]
-            await self._shielded(self._strike_client(first))
-        await self._end(step, strikes)
+            await self._run_shielded(self._inject_client_fault(first))
+        await self._finish_step(step, injections)
 
-    async def _end(self, step: FaultStep, strikes: list[_Strike]) -> None:
+    async def _finish_step(self, step: FaultStep, injections: list[_Injection]) -> None:
         """Wait for the end of a step, and repair its faults if the step has an end."""
         watch = self._watch
-        first = strikes[0]
+        first = injections[0]
         if isinstance(move := first.fault, Reassign) and move.replicas is not None:
-            place = TopicPartition(move.topic, move.partition)
-            if await self._wait(
-                lambda: watch.partitions[place].replicas == move.replicas, TIMEOUT_S
+            partition = TopicPartition(move.topic, move.partition)
+            if await self._wait_until(
+                lambda: watch.partitions[partition].replicas == move.replicas, TIMEOUT_S
             ):
                 first.span.ended_s = round(watch.now_s(), 3)
         if step.until is not None:
-            await self._until(step.until, strikes, step.seconds)
+            await self._wait_for_end_condition(step.until, injections, step.seconds)
         elif step.seconds is not None:
             await asyncio.sleep(max(0.0, first.span.at_s + step.seconds - watch.now_s()))
-        strikes = [strike for strike in strikes if strike in self._active]
-        if strikes and (step.until, step.seconds) != (None, None):
-            await self._shielded(*(self._repair(strike, is_shown=True) for strike in strikes))
-            struck = sorted(broker for strike in strikes for broker in strike.struck)
+        injections = [injection for injection in injections if injection in self._active]
+        if injections and (step.until, step.seconds) != (None, None):
+            await self._run_shielded(
+                *(self._repair(injection, is_shown=True) for injection in injections)
+            )
+            struck = sorted(broker for injection in injections for broker in injection.struck)
             if (name := first.span.client) is not None:
-                await self._wait(lambda: self._load.clients[name].is_ready, TIMEOUT_S)
+                await self._wait_until(lambda: self._load.clients[name].is_ready, TIMEOUT_S)
             elif struck and not watch.struck:
                 await watch.wait_in_sync(struck)
-                for strike in strikes:
-                    strike.span.in_sync_s = round(watch.now_s(), 3)
+                for injection in injections:
+                    injection.span.in_sync_s = round(watch.now_s(), 3)
 
-    async def _shielded(self, *changes: Any) -> None:
+    async def _run_shielded(self, *changes: Any) -> None:
         """Finish changes of the cluster even if the end of the load cancels the step."""
         tasks = [asyncio.create_task(change) for change in changes]
-        self._changes = [each for each in self._changes if not each.done()] + tasks
+        self._changes = [task for task in self._changes if not task.done()] + tasks
         await asyncio.wait(tasks)
         for error in [task.exception() for task in tasks]:
             if error is not None:
                 raise error
 
-    async def _faults(self, do: str, arguments: dict[str, Any]) -> list[Fault]:
-        """Return the fault with the brokers that its words mean now; one for each `broker`."""
-        found = dict(arguments)
+    async def _resolve_faults(self, do: str, arguments: dict[str, Any]) -> list[Fault]:
+        """Resolve roles to their current brokers, and return one fault per `broker`."""
+        resolved = dict(arguments)
         names = [name for name in BROKER_ARGUMENTS if name in arguments]
         taken: list[int | str] = []
         for name in sorted(names, key=lambda name: "others" in arguments[name]):
             words = arguments[name]
             single = name not in (*SIDES, "replicas")
-            chosen = await chosen_endpoints(
+            chosen = await resolve_endpoints(
                 self._watch, words, self._draws, taken, single=single
             )
-            found[name] = chosen[0] if name == "to" else tuple(chosen)
+            resolved[name] = chosen[0] if name == "to" else tuple(chosen)
             taken += chosen
-        brokers = [{"broker": broker} for broker in found.get("broker", ())] or [{}]
-        return [kind_on(self._experiment.cluster, do)(**found | broker) for broker in brokers]
+        brokers = [{"broker": broker} for broker in resolved.get("broker", ())] or [{}]
+        return [
+            fault_class_for(self._experiment.cluster, do)(**resolved | broker)
+            for broker in brokers
+        ]
 
-    def _show(self, strike: _Strike, text: str) -> None:
-        strike.span.text, strike.span.at_s = text, round(self._watch.now_s(), 3)
-        strike.span.lasts = repair_of(strike.span.do) is not None
-        self.spans.append(strike.span)
-        self._strikes.append(strike)
+    def _record_injection(self, injection: _Injection, text: str) -> None:
+        injection.span.text = text
+        injection.span.at_s = round(self._watch.now_s(), 3)
+        injection.span.lasts = repair_action_for(injection.span.do) is not None
+        self.spans.append(injection.span)
+        self._injections.append(injection)
 
-    async def _strike_client(self, strike: _Strike) -> None:
-        assert strike.span.client is not None
-        self._show(strike, f"{strike.span.client} {_CLIENT_TEXTS[strike.span.do]}")
-        await self._load.cause(strike.span.do, strike.span.client)
-        self._settle(strike)
+    async def _inject_client_fault(self, injection: _Injection) -> None:
+        assert injection.span.client is not None
+        self._record_injection(
+            injection, f"{injection.span.client} {_CLIENT_TEXTS[injection.span.do]}"
+        )
+        await self._load.apply_client_fault(injection.span.do, injection.span.client)
+        self._update_active_faults(injection)
 
-    async def _strike_cluster(self, strike: _Strike) -> None:
-        fault = strike.fault
+    async def _inject_cluster_fault(self, injection: _Injection) -> None:
+        fault = injection.fault
         watch = self._watch
-        span = strike.span
+        span = injection.span
         assert fault is not None
-        self._show(strike, str(fault))
-        strike.struck = _struck_by(fault)
-        span.brokers = sorted(strike.struck) or [
+        self._record_injection(injection, str(fault))
+        injection.struck = _brokers_disabled_by(fault)
+        span.brokers = sorted(injection.struck) or [
             e for e in fault.endpoints if isinstance(e, int)
         ]
-        span.is_outage = bool(strike.struck)
+        span.is_outage = bool(injection.struck)
         span.cuts = _links_cut_by(fault, watch.brokers)
         # The user's command for a crash may do anything, such as replacing a container.
         is_hard = getattr(fault, "mode", None) == "power" or self._cluster.is_kept
         span.drops_data = span.do == "replace_disk" or (span.do == "crash" and is_hard)
-        strike.isr_sizes = {place: len(each.isr) for place, each in watch.partitions.items()}
-        if strike.struck:
-            strike.led = [
-                p for p, each in watch.partitions.items() if each.leader in strike.struck
+        injection.isr_sizes = {
+            partition: len(state.isr) for partition, state in watch.partitions.items()
+        }
+        if injection.struck:
+            injection.led = [
+                p for p, state in watch.partitions.items() if state.leader in injection.struck
             ]
-            span.led_s = None if strike.led else span.at_s
-            span.controlled_s = None if watch.controller in strike.struck else span.at_s
-            strike.waiting = {place for _, place in self._ledger.streams}
-            self._failing_over.append(strike)
-            self._last = strike
-            watch.struck |= strike.struck
-            watch.links = Connectivity(other.span for other in (*self._active, strike))
-            await watch.refresh()
+            span.led_s = None if injection.led else span.at_s
+            span.controlled_s = None if watch.controller in injection.struck else span.at_s
+            injection.waiting = {partition for _, partition in self._ledger.streams}
+            self._failing_over.append(injection)
+            self._last = injection
+            watch.struck |= injection.struck
+            watch.links = Connectivity(other.span for other in (*self._active, injection))
+            await watch.restart_polling()
         # This comes first, because a command that fails may have had its effect.
         if fault.repair is not None:
-            self._undo.will_break(strike, fault, _repair_for(strike))
-        strike.rule = await self._cause(fault)
-        self._settle(strike)
-        await watch.refresh()
+            self._undo.plan_fault_repair(injection, fault, _repair_for(injection))
+        injection.rule = await self._apply_fault(fault)
+        self._update_active_faults(injection)
+        await watch.restart_polling()
 
-    def _settle(self, strike: _Strike) -> None:
+    def _update_active_faults(self, injection: _Injection) -> None:
         """Keep a fault that lasts; end the faults that it repairs."""
-        do = strike.span.do
+        do = injection.span.do
         for other in list(self._active):
-            is_same = other.span.client == strike.span.client and (
-                do == "heal" or other.span.brokers == strike.span.brokers
+            is_same = other.span.client == injection.span.client and (
+                do == "heal" or other.span.brokers == injection.span.brokers
             )
             needs_no_resume = other.span.do == "pause" and do in ("crash", "stop")
-            if is_same and (repair_of(other.span.do) == do or needs_no_resume):
-                other.span.ended_s = strike.span.at_s
-                self._forget(other)
-                self._undo.undone(other)
-        if repair_of(do) is not None:
-            self._active.append(strike)
-        self._mark_brokers()
+            if is_same and (repair_action_for(other.span.do) == do or needs_no_resume):
+                other.span.ended_s = injection.span.at_s
+                self._deactivate_fault(other)
+                self._undo.mark_undone(other)
+        if repair_action_for(do) is not None:
+            self._active.append(injection)
+        self._update_faulty_brokers()
 
-    def _mark_brokers(self) -> None:
-        down = [each for each in self._active if repair_of(each.span.do) == "restart"]
-        self._watch.struck = {broker for each in self._active for broker in each.struck}
-        self._watch.down = {broker for each in down for broker in each.struck}
-        self._watch.links = Connectivity(strike.span for strike in self._active)
+    def _update_faulty_brokers(self) -> None:
+        down = [
+            injection
+            for injection in self._active
+            if repair_action_for(injection.span.do) == "restart"
+        ]
+        self._watch.struck = {
+            broker for injection in self._active for broker in injection.struck
+        }
+        self._watch.down = {broker for injection in down for broker in injection.struck}
+        self._watch.links = Connectivity(injection.span for injection in self._active)
 
-    def _forget(self, strike: _Strike) -> None:
-        self._active.remove(strike)
-        lacks_successor = None in (strike.span.led_s, strike.span.controlled_s)
-        if strike in self._failing_over and lacks_successor:
-            self._failing_over.remove(strike)
+    def _deactivate_fault(self, injection: _Injection) -> None:
+        self._active.remove(injection)
+        lacks_successor = None in (injection.span.led_s, injection.span.controlled_s)
+        if injection in self._failing_over and lacks_successor:
+            self._failing_over.remove(injection)
 
-    async def _repair(self, strike: _Strike, *, is_shown: bool) -> None:
-        do = repair_of(strike.span.do)
+    async def _repair(self, injection: _Injection, *, is_shown: bool) -> None:
+        do = repair_action_for(injection.span.do)
         assert do is not None
-        strike.repaired_s = round(self._watch.now_s(), 3)
-        strike.span.ended_s = strike.repaired_s if is_shown else None
-        self._forget(strike)
-        if strike.span.client is not None:
-            await self._load.cause(do, strike.span.client)
-        elif hasattr(strike.rule, "remove"):
-            strike.rule.remove()
+        injection.repaired_s = round(self._watch.now_s(), 3)
+        injection.span.ended_s = injection.repaired_s if is_shown else None
+        self._deactivate_fault(injection)
+        if injection.span.client is not None:
+            await self._load.apply_client_fault(do, injection.span.client)
+        elif hasattr(injection.rule, "remove"):
+            injection.rule.remove()
         else:
-            await self._cause(_repair_for(strike))
-            self._undo.undone(strike)
+            await self._apply_fault(_repair_for(injection))
+            self._undo.mark_undone(injection)
             for other in list(self._active) if do == "heal" and is_shown else ():
-                is_sibling = other.step is strike.step  # repaired together with this one
+                is_sibling = other.step is injection.step  # repaired together with this one
                 if other.fault is not None and other.fault.repair == do and not is_sibling:
-                    await self._cause(other.fault)  # `heal` has ended it, too
-            self._mark_brokers()
-            await self._watch.refresh()
+                    await self._apply_fault(other.fault)  # `heal` has ended it, too
+            self._update_faulty_brokers()
+            await self._watch.restart_polling()
 
-    async def _cause(self, fault: Fault) -> Any:
+    async def _apply_fault(self, fault: Fault) -> Any:
         watch = self._watch
         try:
             if isinstance(fault, MoveLeader):
@@ -393,11 +427,12 @@ class FaultRunner:
             elif isinstance(fault, SetConfig):
                 await set_config(watch, fault)
             elif isinstance(fault, MoveCoordinator) and fault.group is not None:
-                place = await group_partition(watch, fault.group)
-                self._undo.will_move(place)
-                await move_leader(watch, place, fault.to)
+                partition = await group_partition(watch, fault.group)
+                self._undo.plan_replica_restore(partition)
+                await move_leader(watch, partition, fault.to)
             else:
-                count, result = len(watch.brokers), await self._cluster.cause(fault)
+                count = len(watch.brokers)
+                result = await self._cluster.apply_fault(fault)
                 if fault.name == "add_broker":
                     await watch.connect(count + 1)
                 return result
@@ -406,30 +441,34 @@ class FaultRunner:
             raise ExperimentFailed(f"{at} is impossible: {error}") from error
         return None
 
-    async def _until(self, until: Until, own: list[_Strike], seconds: float | None) -> None:
-        strike = own[0]
+    async def _wait_for_end_condition(
+        self, until: Until, own: list[_Injection], seconds: float | None
+    ) -> None:
+        injection = own[0]
         partitions = self._watch.partitions
-        before = strike.isr_sizes
-        before = before or {place: len(each.replicas) for place, each in partitions.items()}
-        strikes = own if strike.struck else self._active
+        before = injection.isr_sizes
+        before = before or {
+            partition: len(state.replicas) for partition, state in partitions.items()
+        }
+        injections = own if injection.struck else self._active
         conditions: dict[Until, Callable[[], bool]] = {
             "in sync": lambda: self._watch.are_in_sync(partitions),
             "isr shrinks": lambda: any(len(partitions[p].isr) < n for p, n in before.items()),
-            "alone": lambda: any(len(each.isr) <= 1 for each in partitions.values()),
-            "failover": lambda: not any(each in self._failing_over for each in strikes),
+            "alone": lambda: any(len(state.isr) <= 1 for state in partitions.values()),
+            "failover": lambda: not any(other in self._failing_over for other in injections),
         }
         limit_s = TIMEOUT_S if seconds is None else seconds
-        if not await self._wait(conditions[until], limit_s) and seconds is None:
-            text = f"{strike.span.do} at {strike.span.at_s:.1f} s"
+        if not await self._wait_until(conditions[until], limit_s) and seconds is None:
+            text = f"{injection.span.do} at {injection.span.at_s:.1f} s"
             self.notes.append(f'After {text}, "{until}" did not happen within {limit_s:g} s.')
 
-    async def _wait(self, condition: Callable[[], bool], timeout_s: float) -> bool:
+    async def _wait_until(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         deadline_s = self._watch.now_s() + timeout_s
         while not condition() and self._watch.now_s() < deadline_s:  # noqa: ASYNC110 - several sources
             await asyncio.sleep(_POLL_S)
         return condition()
 
-    def _phase_of(self, planned_s: float) -> str:
+    def _failover_phase_at(self, planned_s: float) -> str:
         if self._last is None:
             return "before"
         span = self._last.span
@@ -440,37 +479,40 @@ class FaultRunner:
         )
         return "before" if is_over else "after"
 
-    def _time_roles(self) -> None:
+    def _record_election_times(self) -> None:
         watch = self._watch
         now_s = round(self._watch.now_s(), 3)
-        for strike in list(self._failing_over):
-            span = strike.span
-            gone = {-1, None, *strike.struck, *watch.struck}
+        for injection in list(self._failing_over):
+            span = injection.span
+            gone = {-1, None, *injection.struck, *watch.struck}
             if span.led_s is None and all(
-                watch.partitions[p].leader not in gone for p in strike.led
+                watch.partitions[p].leader not in gone for p in injection.led
             ):
                 span.led_s = now_s
             if span.controlled_s is None and watch.controller not in gone:
                 span.controlled_s = now_s
-            if not strike.waiting and None not in (span.led_s, span.controlled_s):
-                self._failing_over.remove(strike)
+            if not injection.waiting and None not in (span.led_s, span.controlled_s):
+                self._failing_over.remove(injection)
 
-    def _time_writes(self, place: TopicPartition, planned_s: float, at_s: float) -> None:
-        for strike in list(self._failing_over):
-            span = strike.span
+    def _record_write_recovery(
+        self, partition: TopicPartition, planned_s: float, at_s: float
+    ) -> None:
+        for injection in list(self._failing_over):
+            span = injection.span
             times = [
-                math.inf if each is None else each for each in (span.led_s, span.controlled_s)
+                math.inf if time_s is None else time_s
+                for time_s in (span.led_s, span.controlled_s)
             ]
             if planned_s > max(times):
-                strike.waiting.discard(place)
-                if not strike.waiting:
+                injection.waiting.discard(partition)
+                if not injection.waiting:
                     span.resumed_s = round(at_s, 3)
-                    self._failing_over.remove(strike)
+                    self._failing_over.remove(injection)
 
 
-def _repair_for(strike: _Strike) -> Fault:
+def _repair_for(injection: _Injection) -> Fault:
     """Return the fault that ends a lasting one."""
-    fault = strike.fault
+    fault = injection.fault
     assert fault is not None
     if fault.repair == UNDO:  # a call without rates removes the quotas
         rates = [
@@ -478,7 +520,7 @@ def _repair_for(strike: _Strike) -> Fault:
         ]
         return structs.replace(fault, **dict.fromkeys(rates))
     kind = FAULT_KINDS[str(fault.repair)]
-    return kind(*strike.span.brokers) if issubclass(kind, BrokerFault) else kind()
+    return kind(*injection.span.brokers) if issubclass(kind, BrokerFault) else kind()
 
 
 def _links_cut_by(fault: Fault, brokers: Iterable[int]) -> list[tuple[int, int]]:
@@ -491,7 +533,7 @@ def _links_cut_by(fault: Fault, brokers: Iterable[int]) -> list[tuple[int, int]]
     return [(a, b) for a, b in links if isinstance(a, int) and isinstance(b, int) and a != b]
 
 
-def _struck_by(fault: Fault) -> frozenset[int]:
+def _brokers_disabled_by(fault: Fault) -> frozenset[int]:
     """Return the brokers that a fault takes out of the cluster."""
     ends: tuple[object, ...] = ()
     if fault.name in ("crash", "stop", "pause", "isolate"):
@@ -500,4 +542,4 @@ def _struck_by(fault: Fault) -> frozenset[int]:
         isinstance(e, int) for e in fault.endpoints
     ):
         ends = min(fault.a, fault.b, key=len)
-    return frozenset(each for each in ends if isinstance(each, int))
+    return frozenset(endpoint for endpoint in ends if isinstance(endpoint, int))

@@ -38,32 +38,32 @@ class StallList:
     """The longest stalls after the warm-up.
 
     Attributes:
-        by_place: the length of the longest one of each partition.
+        by_partition: the length of the longest one of each partition.
     """
 
     def __init__(self, group: str | None, warm_up_s: float) -> None:
         self.longest_s = 0.0
-        self.by_place: dict[TopicPartition, float] = {}
+        self.by_partition: dict[TopicPartition, float] = {}
         self._group = group
         self._warm_up_s = warm_up_s
         self._heap: list[tuple[float, float, TopicPartition]] = []
 
-    def add(self, place: TopicPartition, from_s: float, to_s: float) -> None:
+    def add(self, partition: TopicPartition, from_s: float, to_s: float) -> None:
         """Store a time in which a record was due."""
         from_s = max(from_s, self._warm_up_s)
         length_s = to_s - from_s
         self.longest_s = max(self.longest_s, length_s)
         if length_s >= STALL_S:
-            self.by_place[place] = max(length_s, self.by_place.get(place, 0.0))
-            heapq.heappush(self._heap, (length_s, from_s, place))
+            self.by_partition[partition] = max(length_s, self.by_partition.get(partition, 0.0))
+            heapq.heappush(self._heap, (length_s, from_s, partition))
             if len(self._heap) > STALLS_MAX:
                 heapq.heappop(self._heap)
 
     def stalls(self) -> list[Stall]:
-        """Return them."""
+        """Return the longest stalls, in no particular order."""
         return [
-            Stall(str(place), round(from_s, 3), round(from_s + length_s, 3), self._group)
-            for length_s, from_s, place in self._heap
+            Stall(str(partition), round(from_s, 3), round(from_s + length_s, 3), self._group)
+            for length_s, from_s, partition in self._heap
         ]
 
 
@@ -128,7 +128,7 @@ class StoredRecords:
         self.second_copy: Duplicate | None = None
         self._recent: deque[tuple[int, int, int, int]] = deque(maxlen=_RECENT_MAX)
 
-    def jump(self, position: int) -> None:
+    def skip_to_offset(self, position: int) -> None:
         """Go on at the start of the log, because retention has deleted the next records."""
         self.unread.add(self.position, position - self.position)
         self.position = position
@@ -198,52 +198,58 @@ class PartitionOwners:
         self._owners: dict[TopicPartition, str] = {}
         self._idle: dict[TopicPartition, tuple[float, str]] = {}
 
-    def assigned(self, member: str, places: Iterable[TopicPartition], at_s: float) -> None:
+    def assign(self, member: str, partitions: Iterable[TopicPartition], at_s: float) -> None:
         """Let a member work on partitions."""
-        for place in places:
-            self.released(self._owners.get(place, ""), "rebalance", at_s, [place])
-            self._owners[place] = member
-            self._end_idleness(place, at_s)
+        for partition in partitions:
+            self.release(self._owners.get(partition, ""), "rebalance", at_s, [partition])
+            self._owners[partition] = member
+            self._close_idle_span(partition, at_s)
         self.overdue.discard(member)
 
-    def released(
-        self, member: str, why: str, at_s: float, places: Iterable[TopicPartition] | None = None
+    def release(
+        self,
+        member: str,
+        reason: str,
+        at_s: float,
+        partitions: Iterable[TopicPartition] | None = None,
     ) -> None:
         """Store that a member has stopped work on some of its partitions, or on all."""
-        why = "overdue" if why == "rebalance" and member in self.overdue else why
-        for place in self._owners if places is None else places:
-            if self._owners.get(place) == member:
-                self._handovers.setdefault(place, self._idle.setdefault(place, (at_s, why))[1])
+        reason = "overdue" if reason == "rebalance" and member in self.overdue else reason
+        for partition in self._owners if partitions is None else partitions:
+            if self._owners.get(partition) == member:
+                self._handovers.setdefault(
+                    partition, self._idle.setdefault(partition, (at_s, reason))[1]
+                )
 
-    def processed(self, member: str, place: TopicPartition, run: ProcessedRun) -> str:
+    def track_position(self, member: str, partition: TopicPartition, run: ProcessedRun) -> str:
         """Follow a partition's position, and return the reason why it last moved back.
 
         That is the first handover after the work on the records, because later ones find them
         uncommitted already. A former owner that finishes its batch does not move the position.
         """
-        if self._owners.get(place) != member or place in self._idle:
-            return self._rewinds.get(place, self._handovers.get(place, "unknown"))
-        why = self._handovers.pop(place, None)
-        if run.offset < self._positions.get(place, 0) or why in ("pause", "overdue"):
-            self._rewinds[place] = why or "unknown"
-        self._positions[place] = run.position
-        return self._rewinds.get(place, "unknown")
+        if self._owners.get(partition) != member or partition in self._idle:
+            return self._rewinds.get(partition, self._handovers.get(partition, "unknown"))
+        reason = self._handovers.pop(partition, None)
+        if run.offset < self._positions.get(partition, 0) or reason in ("pause", "overdue"):
+            self._rewinds[partition] = reason or "unknown"
+        self._positions[partition] = run.position
+        return self._rewinds.get(partition, "unknown")
 
-    def resumed(self, member: str, at_s: float) -> None:
+    def resume_member(self, member: str, at_s: float) -> None:
         """Let a paused member go on with the partitions that no other member has taken."""
-        for place, (_, why) in list(self._idle.items()):
-            if (self._owners[place], why) == (member, "pause"):
-                self._end_idleness(place, at_s)
+        for partition, (_, reason) in list(self._idle.items()):
+            if (self._owners[partition], reason) == (member, "pause"):
+                self._close_idle_span(partition, at_s)
 
     def close(self, end_s: float) -> None:
         """Count the times that lasted until the end of the load."""
-        for place in list(self._idle):
-            self._end_idleness(place, end_s)
+        for partition in list(self._idle):
+            self._close_idle_span(partition, end_s)
 
-    def _end_idleness(self, place: TopicPartition, at_s: float) -> None:
-        from_s, why = self._idle.pop(place, (at_s, ""))
+    def _close_idle_span(self, partition: TopicPartition, at_s: float) -> None:
+        from_s, reason = self._idle.pop(partition, (at_s, ""))
         if at_s > from_s:
-            self.idle_spans.append((place, from_s, at_s, why))
+            self.idle_spans.append((partition, from_s, at_s, reason))
             self.stopped_s += at_s - from_s
 
 
@@ -294,7 +300,7 @@ class Ledger:
     Attributes:
         ends: the offset behind the last record of each partition that is known to be committed.
         stable_ends: the last stable offsets of partitions whose acknowledgements may be delayed.
-        sent: of each producer: the places in its schedule of the records that it sent.
+        sent: of each producer: the indexes in its schedule of the records that it sent.
         latencies: of writes, by their producer and the phase that `phase_of` returns for their
             planned time.
         on_acked: functions that get partition, planned time and time of each acknowledgement.
@@ -308,8 +314,8 @@ class Ledger:
         self.phase_of: Callable[[float], str] = lambda planned_s: "before"
         self.stalls = StallList(None, experiment.warm_up)
         self.groups = {
-            each.group: GroupAccount(each.group, experiment.warm_up)
-            for each in experiment.consumers
+            plan.group: GroupAccount(plan.group, experiment.warm_up)
+            for plan in experiment.consumers
         }
         self.ends = {
             TopicPartition(name, number): 0
@@ -317,7 +323,7 @@ class Ledger:
             for number in range(topic.partitions)
         }
         self.stable_ends: dict[TopicPartition, int] = {}
-        self.stored = {place: StoredRecords() for place in self.ends}
+        self.stored = {partition: StoredRecords() for partition in self.ends}
         self.on_acked: list[Callable[[TopicPartition, float, float], None]] = []
         self.streams: dict[StreamKey, RecordStream] = {}
         self._grown_s: dict[TopicPartition, float] = {}
@@ -328,46 +334,47 @@ class Ledger:
                     partial(schedule.planned_s, number), schedule.interval_s(number)
                 )
 
-    def acked(self, producer: int, run: AckedRun) -> None:
+    def record_acks(self, producer: int, run: AckedRun) -> None:
         """Count acknowledgements."""
-        place = TopicPartition(self._experiment.producers[producer].topic, run.partition)
-        stream = self.streams[producer, place]
+        partition = TopicPartition(self._experiment.producers[producer].topic, run.partition)
+        stream = self.streams[producer, partition]
         numbers = range(run.first, run.first + run.count)
         due_s = max(stream.acked_s, stream.planned_s(min(stream.acked.end, run.first)))
-        self._write_stall(stream, place, due_s, run.at_s)
+        self._record_write_stall(stream, partition, due_s, run.at_s)
         stream.acked.add(run.first, run.count)
         stream.acked_s = run.at_s
         latencies = weighted_latencies(run.at_s, stream.planned_s, numbers, stream.interval_s)
-        self.series.written(run.at_s, run.count, latencies)
+        self.series.record_written(run.at_s, run.count, latencies)
         if stream.planned_s(run.first) >= self._experiment.warm_up:
             phase = self.phase_of(stream.planned_s(run.first))
             self.latencies[producer, phase].add(latencies)
-        offset = self.ends[place] if run.offset < 0 else run.offset
-        self._grow(place, offset + run.count, run.at_s)
+        offset = self.ends[partition] if run.offset < 0 else run.offset
+        self._advance_end_offset(partition, offset + run.count, run.at_s)
         if stream.runs % stream.stride == 0:
             stream.samples.append(run)
         stream.runs += 1
         if len(stream.samples) > max(100, SAMPLES_MAX // len(self.streams)):
-            stream.samples, stream.stride = stream.samples[::2], 2 * stream.stride
+            stream.samples = stream.samples[::2]
+            stream.stride = 2 * stream.stride
         for listener in self.on_acked:
-            listener(place, stream.planned_s(numbers[-1]), run.at_s)
+            listener(partition, stream.planned_s(numbers[-1]), run.at_s)
 
-    def processed(self, plan: ConsumerPlan, member: str, run: ProcessedRun) -> None:
+    def record_processed(self, plan: ConsumerPlan, member: str, run: ProcessedRun) -> None:
         """Count processed records."""
         account = self.groups[plan.group]
-        place = TopicPartition(plan.topic, run.partition)
-        key = (run.producer, place)
+        partition = TopicPartition(plan.topic, run.partition)
+        key = (run.producer, partition)
         numbers = account.numbers[key]
         stream = self.streams.get(key)
-        due_s = max(account.processed_s.get(place, run.at_s), plan.start)
-        jumps = account.jumps[place]
-        why = account.owners.processed(member, place, run)
+        due_s = max(account.processed_s.get(partition, run.at_s), plan.start)
+        jumps = account.jumps[partition]
+        reason = account.owners.track_position(member, partition, run)
         again = None
         for again in numbers.within(run.first, run.first + run.count):
             account.again[key].add(again.start, len(again))
             account.first_repeat = account.first_repeat or (key, again.start, run.at_s, member)
             is_copy = run.offset + again.start - run.first >= jumps[-1].first
-            account.repeat_reasons[place, "copy" if is_copy else why] = None
+            account.repeat_reasons[partition, "copy" if is_copy else reason] = None
         if run.position > jumps[-1].first:
             if run.offset > (last := jumps.pop()).first:
                 jumps.append(last._replace(end=run.offset))
@@ -375,41 +382,49 @@ class Ledger:
                 jumps[:] = [jumps[0]._replace(end=run.offset)]
             jumps.append(SkippedRange(run.position, account.kills))
         if stream is None:
-            due_s = max(account.behind_s.get(place, run.at_s), plan.start)
+            due_s = max(account.behind_s.get(partition, run.at_s), plan.start)
         else:
             due_s = max(due_s, stream.planned_s(min(numbers.end, run.first)))
             if again is None and stream.planned_s(run.first) >= self._experiment.warm_up:
                 span = range(run.first, run.first + run.count)
-                found = weighted_latencies(run.at_s, stream.planned_s, span, stream.interval_s)
-                account.latencies.add(found)
+                latencies = weighted_latencies(
+                    run.at_s, stream.planned_s, span, stream.interval_s
+                )
+                account.latencies.add(latencies)
         account.repeats[-1] += numbers.add(run.first, run.count)
-        self._advance(plan.group, place, run.position, run.count, (due_s, run.at_s))
+        self._advance_group_position(
+            plan.group, partition, run.position, run.count, (due_s, run.at_s)
+        )
 
-    def committed(self, group: str, place: TopicPartition, offset: int, at_s: float) -> None:
+    def record_commit(
+        self, group: str, partition: TopicPartition, offset: int, at_s: float
+    ) -> None:
         """Count the records that a command has committed."""
         account = self.groups[group]
-        if (count := offset - account.positions.get(place, 0)) > 0:
-            due_s = account.behind_s.get(place, at_s)
-            self._advance(group, place, offset, count, (due_s, at_s))
+        if (count := offset - account.positions.get(partition, 0)) > 0:
+            due_s = account.behind_s.get(partition, at_s)
+            self._advance_group_position(group, partition, offset, count, (due_s, at_s))
 
-    def ended_at(self, place: TopicPartition, offset: int, at_s: float | None) -> None:
+    def record_end_offset(
+        self, partition: TopicPartition, offset: int, at_s: float | None
+    ) -> None:
         """Store the end of a partition; with a time, count its new records as a command's."""
-        count = offset - self.ends[place]
+        count = offset - self.ends[partition]
         if at_s is not None and count > 0:
-            self.stalls.add(place, self._grown_s.get(place, at_s), at_s)
-            self.series.written(at_s, count, ())
-            self._grown_s[place] = at_s
-            self._grow(place, offset, at_s)
-        self.ends[place] = offset
+            self.stalls.add(partition, self._grown_s.get(partition, at_s), at_s)
+            self.series.record_written(at_s, count, ())
+            self._grown_s[partition] = at_s
+            self._advance_end_offset(partition, offset, at_s)
+        self.ends[partition] = offset
 
     def lag(self, group: str) -> int:
         """Return the records that a group has not processed yet."""
-        topics = [each.topic for each in self._experiment.consumers if each.group == group]
+        topics = [plan.topic for plan in self._experiment.consumers if plan.group == group]
         positions = self.groups[group].positions
         return sum(
-            max(0, max(end, self.stable_ends.get(place, 0)) - positions.get(place, 0))
-            for place, end in self.ends.items()
-            if place.topic in topics
+            max(0, max(end, self.stable_ends.get(partition, 0)) - positions.get(partition, 0))
+            for partition, end in self.ends.items()
+            if partition.topic in topics
         )
 
     def sample_lags(self, at_s: float) -> None:
@@ -417,48 +432,54 @@ class Ledger:
         for name, account in self.groups.items():
             lag = self.lag(name)
             account.lag_max = max(account.lag_max, lag)
-            self.series.lag(at_s, name, lag)
+            self.series.record_lag(at_s, name, lag)
 
     def close_stalls(self, end_s: float) -> None:
         """Count the stalls that lasted until the end of the load."""
-        for (producer, place), stream in self.streams.items():
+        for (producer, partition), stream in self.streams.items():
             stop_s = self._experiment.producers[producer].stop or end_s
             due_s = stream.planned_s(stream.acked.end)
             if due_s < stop_s:
-                self._write_stall(stream, place, max(due_s, stream.acked_s), end_s)
+                self._record_write_stall(stream, partition, max(due_s, stream.acked_s), end_s)
         for plan in self._experiment.consumers:
             account = self.groups[plan.group]
-            for place, end in self.ends.items():
+            for partition, end in self.ends.items():
                 # The end may be that of a transaction's marker, or of records that expired.
-                has_work = any(account.ahead.get(place, {0: end}).values())
-                is_behind = has_work and account.positions.get(place, 0) < end
-                if place.topic == plan.topic and is_behind:
-                    from_s = max(account.behind_s.get(place, 0.0), plan.start)
-                    account.stalls.add(place, from_s, min(plan.stop or end_s, end_s))
+                has_work = any(account.ahead.get(partition, {0: end}).values())
+                is_behind = has_work and account.positions.get(partition, 0) < end
+                if partition.topic == plan.topic and is_behind:
+                    from_s = max(account.behind_s.get(partition, 0.0), plan.start)
+                    account.stalls.add(partition, from_s, min(plan.stop or end_s, end_s))
 
-    def _grow(self, place: TopicPartition, end: int, at_s: float) -> None:
-        self.ends[place] = end
+    def _advance_end_offset(self, partition: TopicPartition, end: int, at_s: float) -> None:
+        self.ends[partition] = end
         for account in self.groups.values():
-            if account.positions.get(place, 0) < end:
-                account.behind_s.setdefault(place, at_s)
+            if account.positions.get(partition, 0) < end:
+                account.behind_s.setdefault(partition, at_s)
 
-    def _advance(
-        self, group: str, place: TopicPartition, to: int, count: int, wait: tuple[float, float]
+    def _advance_group_position(
+        self,
+        group: str,
+        partition: TopicPartition,
+        to: int,
+        count: int,
+        wait: tuple[float, float],
     ) -> None:
         account = self.groups[group]
         at_s = wait[1]
-        account.stalls.add(place, *wait)
-        account.positions[place], account.processed_s[place] = to, at_s
-        account.behind_s.pop(place, None)
-        if to < self.ends[place]:
-            account.behind_s[place] = at_s
+        account.stalls.add(partition, *wait)
+        account.positions[partition] = to
+        account.processed_s[partition] = at_s
+        account.behind_s.pop(partition, None)
+        if to < self.ends[partition]:
+            account.behind_s[partition] = at_s
         account.processed += count
         account.first_s = at_s if account.first_s is None else account.first_s
-        self.series.processed(at_s, group, count)
+        self.series.record_processed(at_s, group, count)
 
-    def _write_stall(
-        self, stream: RecordStream, place: TopicPartition, from_s: float, to_s: float
+    def _record_write_stall(
+        self, stream: RecordStream, partition: TopicPartition, from_s: float, to_s: float
     ) -> None:
-        self.stalls.add(place, from_s, to_s)
+        self.stalls.add(partition, from_s, to_s)
         length_s = to_s - max(from_s, self._experiment.warm_up)
         stream.longest_pause_s = max(stream.longest_pause_s, length_s)

@@ -37,7 +37,7 @@ from minikafka.bench.experiment import (
     ExperimentFailed,
     ProducerPlan,
 )
-from minikafka.bench.fault_kinds import is_of_client
+from minikafka.bench.fault_kinds import targets_client
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
 from minikafka.bench.run.clusters import BenchCluster, free_ports
 from minikafka.bench.run.ledger import Ledger
@@ -91,12 +91,12 @@ class Load:
         cluster: BenchCluster,
         watch: ClusterWatch,
         ledger: Ledger,
-        place: Simulation | Path,
+        environment: Simulation | Path,
     ) -> None:
-        """Create the clients; `place` is the simulation, or a folder for the files of commands."""
+        """Create the clients; `environment` is the simulation, or a folder for commands."""
         self._experiment = experiment
         self._cluster = cluster
-        self._place = place
+        self._environment = environment
         self._watch = watch
         self._ledger = ledger
         self.notes: dict[str, str] = {}
@@ -114,34 +114,34 @@ class Load:
 
     async def prepare(self) -> None:
         """Start the clients of Python, and wait until they have connected."""
-        own = [each for each in self.clients.values() if not each.plan.command]
+        own = [client for client in self.clients.values() if not client.plan.command]
         for client in own:
             await self.start(client.name)
-        if not await self.wait(lambda: all(each.is_ready for each in own), TIMEOUT_S):
-            late = next(each.name for each in own if not each.is_ready)
+        if not await self.wait_until(lambda: all(client.is_ready for client in own), TIMEOUT_S):
+            late = next(client.name for client in own if not client.is_ready)
             reason = f"; {self.notes[late]}" if late in self.notes else ""
             raise ExperimentFailed(f"{late} did not connect within {TIMEOUT_S:g} s{reason}")
-        await self.wait(lambda: all(map(self._is_balanced, self._ledger.groups)), _END_S)
+        await self.wait_until(lambda: all(map(self._is_balanced, self._ledger.groups)), _END_S)
 
     def _is_balanced(self, group: str) -> bool:
         """Return True if each member that can have a partition has one, and none is left."""
         members = [
-            each
-            for each in self.clients.values()
-            if isinstance(each.plan, ConsumerPlan)
-            and (each.plan.group, each.plan.start, each.plan.command) == (group, 0, [])
+            client
+            for client in self.clients.values()
+            if isinstance(client.plan, ConsumerPlan)
+            and (client.plan.group, client.plan.start, client.plan.command) == (group, 0, [])
         ]
         count = sum(
             self._experiment.topics[t].partitions for t in {e.plan.topic for e in members}
         )
-        shares = [len(each.partitions) for each in members]
+        shares = [len(member.partitions) for member in members]
         return sum(shares) == count and sum(map(bool, shares)) == min(count, len(shares))
 
     def begin(self) -> None:
         """Start the schedules, at the zero of the watch."""
         self._has_begun = True
         for client in self.clients.values():
-            self._send_times(client)
+            self._send_start_and_end_times(client)
 
     def end(self) -> None:
         """End the schedules now, and the commands that produce."""
@@ -153,9 +153,9 @@ class Load:
         for client in self.clients.values():
             if client.plan.command and isinstance(client.plan, ProducerPlan):
                 self._ask_to_end(client)
-            self._send_times(client)
+            self._send_start_and_end_times(client)
 
-    async def tend(self) -> None:
+    async def supervise_clients(self) -> None:
         """Start and stop commands at their times; raise `ExperimentFailed` if a client failed."""
         now_s = self._watch.now_s()
         for client in list(self.clients.values()):
@@ -174,12 +174,12 @@ class Load:
         if self._fatal is not None:
             raise ExperimentFailed(self._fatal)
 
-    async def wait(self, condition: Callable[[], bool], timeout_s: float) -> bool:
+    async def wait_until(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         """Return True as soon as a condition holds, or False after a time."""
         time = asyncio.get_running_loop().time
         deadline_s = time() + timeout_s
         while not condition():
-            await self.tend()
+            await self.supervise_clients()
             if time() >= deadline_s:
                 return False
             await asyncio.sleep(_POLL_S)
@@ -191,24 +191,24 @@ class Load:
         if client.is_running:
             raise ExperimentFailed(f"restart is impossible: {name} is running")
         await self._kill(client)
-        client.handle = self._handle(client)
+        client.handle = self._create_handle(client)
         client.is_started = True
         client.is_ready = bool(client.plan.command)
         await client.handle.start()
-        self._send_times(client)
+        self._send_start_and_end_times(client)
 
-    async def join(self, group: str) -> LoadClient:
+    async def add_group_member(self, group: str) -> LoadClient:
         """Add a member like the first one of a group."""
         index, plan = next(
             e for e in enumerate(self._experiment.consumers) if e[1].group == group
         )
-        name = f"{plan.name}-{1 + sum(each.plan is plan for each in self.clients.values())}"
+        name = f"{plan.name}-{1 + sum(client.plan is plan for client in self.clients.values())}"
         client = self.clients[name] = LoadClient(name, index, plan)
         client.joined_s = None if plan.command else self._watch.now_s()
         await self.start(name)
         return client
 
-    async def cause(self, do: str, name: str) -> None:
+    async def apply_client_fault(self, do: str, name: str) -> None:
         """Carry out one of `CLIENT_FAULTS`."""
         client = self.clients[name]
         if do == "restart":
@@ -227,10 +227,11 @@ class Load:
         if isinstance(client.plan, ConsumerPlan):
             account = self._ledger.groups[client.plan.group]
             if do == "resume":
-                account.owners.resumed(name, self._watch.now_s())
+                account.owners.resume_member(name, self._watch.now_s())
             else:
-                account.owners.released(name, do, self._watch.now_s())
-                account.repeats += [0] * (do != "pause")
+                account.owners.release(name, do, self._watch.now_s())
+                if do != "pause":
+                    account.repeats.append(0)
 
     async def stop(self) -> None:
         """End all clients: cleanly, and by force those that take too long."""
@@ -245,7 +246,9 @@ class Load:
                 batch_s = max(
                     batch_s, setting_of(plan, "max.poll.records", 1) * plan.work_ms / 1000
                 )
-        await self.wait(lambda: not any(each.is_running for each in clients), _END_S + batch_s)
+        await self.wait_until(
+            lambda: not any(client.is_running for client in clients), _END_S + batch_s
+        )
 
     async def close(self) -> None:
         """Kill the clients that still run."""
@@ -265,32 +268,32 @@ class Load:
         if handle is not None:
             await handle.kill()
 
-    def _send_times(self, client: LoadClient) -> None:
+    def _send_start_and_end_times(self, client: LoadClient) -> None:
         if self._has_begun and client.handle is not None:
             end_s = self.end_s if isinstance(client.plan, ProducerPlan) else math.inf
             client.handle.set_times(
                 self._watch.zero_s, min(end_s, client.plan.stop or math.inf)
             )
 
-    def _handle(self, client: LoadClient) -> ClientHandle:
+    def _create_handle(self, client: LoadClient) -> ClientHandle:
         plan = client.plan
         cluster = self._cluster
         task = ClientTask(client.name, client.index, cluster.servers, cluster.login)
         task.producer = plan if isinstance(plan, ProducerPlan) else None
         task.consumer = plan if isinstance(plan, ConsumerPlan) else None
         hit = [
-            step.arguments["client"] for step in self._experiment.faults if is_of_client(step)
+            step.arguments["client"] for step in self._experiment.faults if targets_client(step)
         ]
         task.is_target = any(client.name in names for names in hit)
         task.is_restart = client.is_started
-        report = partial(self._report, client)
-        if not isinstance(self._place, Path):
-            return SimulatedClient(self._place.host(client.name), task, report)
+        report = partial(self._on_client_events, client)
+        if not isinstance(self._environment, Path):
+            return SimulatedClient(self._environment.host(client.name), task, report)
         if not plan.command:
             return LibraryProcess(task, report)
         values = address_values(cluster.servers) | {
             "registry": cluster.registry,
-            "dir": str(self._place),
+            "dir": str(self._environment),
             "name": client.name,
             "free_port": str(free_ports(1)[0]),
         }
@@ -298,11 +301,11 @@ class Load:
         words = [expand(word, values, foreign=True) for word in plan.command]
         return BenchProcess(words, variables, self._experiment.folder)
 
-    def _report(self, client: LoadClient, events: list[ClientEvent]) -> None:
+    def _on_client_events(self, client: LoadClient, events: list[ClientEvent]) -> None:
         plan = client.plan
         for event in events:
             if isinstance(event, AckedRun):
-                self._ledger.acked(client.index, event)
+                self._ledger.record_acks(client.index, event)
             elif isinstance(event, SentRun):
                 self._ledger.sent[client.index].add(event.first, event.count)
             elif isinstance(event, ProducerStatus):
@@ -313,15 +316,17 @@ class Load:
                 what = "ended with" if event.is_fatal else "reported"
                 self.notes.setdefault(client.name, f"{client.name} {what}: {event.text}")
             elif isinstance(plan, ConsumerPlan):
-                self._of_member(client, plan, event)
+                self._on_consumer_event(client, plan, event)
             client.is_ready |= isinstance(event, ClientReady)
 
-    def _of_member(self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent) -> None:
+    def _on_consumer_event(
+        self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent
+    ) -> None:
         account = self._ledger.groups[plan.group]
         now_s = self._watch.now_s()
         in_load = self._has_begun and now_s < min(self.end_s, plan.stop or math.inf)
         if isinstance(event, ProcessedRun):
-            self._ledger.processed(plan, client.name, event)
+            self._ledger.record_processed(plan, client.name, event)
             if client.joined_s is not None:
                 account.joined_s = max(account.joined_s or 0.0, event.at_s - client.joined_s)
                 client.joined_s = None
@@ -330,20 +335,20 @@ class Load:
             text = f"A batch of {client.name} took longer than max.poll.interval.ms."
             self.notes.setdefault(f"overdue {plan.group}", text)
         elif isinstance(event, Rewound):
-            account.owners.released(client.name, "rewind", now_s)
+            account.owners.release(client.name, "rewind", now_s)
         elif isinstance(event, ClientReady | Revoked):
-            places = [TopicPartition(plan.topic, number) for number in event.partitions]
+            partitions = [TopicPartition(plan.topic, number) for number in event.partitions]
             at_s = now_s if self._has_begun else 0.0
             if isinstance(event, ClientReady):
                 client.partitions |= set(event.partitions)
-                account.owners.assigned(client.name, places, at_s)
+                account.owners.assign(client.name, partitions, at_s)
                 # A member that waits for its `start` has none, and -1 is one that is already over.
-                if event.generation != -1 and (places or event.generation is not None):
+                if event.generation != -1 and (partitions or event.generation is not None):
                     account.generations.setdefault(event.generation, in_load)
             else:
                 client.partitions -= set(event.partitions)
                 if in_load or now_s >= self.end_s or not self._has_begun:  # not at its `stop`
                     # `_ask_to_end` leaves a client that is not ready.
                     why = "rebalance" if client.is_ready else "stop"
-                    account.owners.released(client.name, why, at_s, places)
-                account.revoked.update(places if in_load else ())
+                    account.owners.release(client.name, why, at_s, partitions)
+                account.revoked.update(partitions if in_load else ())

@@ -48,37 +48,41 @@ class LogReader:
         self._ledger = ledger
         self._doubt: str | None = None
 
-    async def follow_commands(self) -> None:
-        """Count the writes and commits of the user's commands, without end."""
+    async def poll_command_offsets(self) -> None:
+        """Count the writes and commits of the user's commands, until cancelled."""
         experiment = self._experiment
         ledger = self._ledger
         watch = self._watch
-        own = {each.topic for each in experiment.producers if not each.command}
-        groups = dict.fromkeys(each.group for each in experiment.consumers if each.command)
-        results = {each.writes_to for each in experiment.consumers if each.writes_to}
-        unread = results - {each.topic for each in experiment.consumers}
-        written = [place for place in ledger.ends if place.topic not in own | unread]
-        has_writer = any(each.command for each in experiment.producers)
-        if not (groups or has_writer or any(place.topic in results for place in written)):
+        own = {plan.topic for plan in experiment.producers if not plan.command}
+        groups = dict.fromkeys(plan.group for plan in experiment.consumers if plan.command)
+        results = {plan.writes_to for plan in experiment.consumers if plan.writes_to}
+        unread = results - {plan.topic for plan in experiment.consumers}
+        written = [
+            partition for partition in ledger.ends if partition.topic not in own | unread
+        ]
+        has_writer = any(plan.command for plan in experiment.producers)
+        if not (
+            groups or has_writer or any(partition.topic in results for partition in written)
+        ):
             return
         async with watch.client() as client:
             while True:
-                for place in written:
-                    if watch.partitions[place].leader not in watch.struck:
+                for partition in written:
+                    if watch.partitions[partition].leader not in watch.struck:
                         with suppress(KafkaError, OSError):
-                            end = await self._offset(client, place, _LATEST)
-                            at_s = None if place.topic in results else watch.now_s()
-                            ledger.ended_at(place, end, at_s)
+                            end = await self._list_offset(client, partition, _LATEST)
+                            at_s = None if partition.topic in results else watch.now_s()
+                            ledger.record_end_offset(partition, end, at_s)
                 for group in groups:
                     with suppress(KafkaError, OSError):
-                        sound = min(watch.sound(), default=-1)
-                        commits = await self._commits(group, client, sound)
-                        for place, offset in commits.items():
-                            ledger.committed(group, place, offset, watch.now_s())
+                        broker = min(watch.healthy_brokers(), default=-1)
+                        commits = await self._fetch_committed_offsets(group, client, broker)
+                        for partition, offset in commits.items():
+                            ledger.record_commit(group, partition, offset, watch.now_s())
                 await asyncio.sleep(_POLL_S)
 
-    async def follow_stable_ends(self) -> None:
-        """Poll the ends of consumed topics whose producer has a bad link, without end.
+    async def poll_last_stable_offsets(self) -> None:
+        """Poll the ends of consumed topics whose producer has a bad link, until cancelled.
 
         The ledger learns of other records from their acknowledgements. If those are late, the
         lag of a group would leave out records that it could already read.
@@ -93,142 +97,162 @@ class LogReader:
         async with watch.client() as client:
             while topics:
                 await asyncio.sleep(_POLL_S)
-                for place in self._ledger.ends:
+                for partition in self._ledger.ends:
                     if (
-                        place.topic in topics
-                        and watch.partitions[place].leader not in watch.struck
+                        partition.topic in topics
+                        and watch.partitions[partition].leader not in watch.struck
                     ):
                         with suppress(KafkaError, OSError):
-                            end = await self._offset(client, place, _LATEST, _LAST_STABLE)
-                            self._ledger.stable_ends[place] = end
+                            end = await self._list_offset(
+                                client, partition, _LATEST, _LAST_STABLE
+                            )
+                            self._ledger.stable_ends[partition] = end
 
-    async def trail(self, topics: Collection[str]) -> None:
-        """Read the records of some topics before retention deletes them, without end."""
+    async def tail_expiring_topics(self, topics: Collection[str]) -> None:
+        """Read the records of some topics before retention deletes them, until cancelled."""
         async with self._watch.client() as client:
             while topics:
                 await asyncio.sleep(_TRAIL_S)
-                for place, stored in self._ledger.stored.items():
-                    leader = self._watch.partitions[place].leader
-                    if place.topic in topics and leader not in self._watch.struck:
+                for partition, stored in self._ledger.stored.items():
+                    leader = self._watch.partitions[partition].leader
+                    if partition.topic in topics and leader not in self._watch.struck:
                         with suppress(KafkaError, OSError):
-                            await self._read(client, place, stored)
+                            await self._read_to_end(client, partition, stored)
 
-    async def settle(self) -> None:
+    async def wait_for_final_logs(self) -> None:
         """Wait until the logs are final, and store their ends.
 
         Only then is a missing record lost. Before, it may lie above the high watermark, or behind
         an open transaction, where no consumer can see it.
         """
-        places = self._ledger.ends
+        partitions = self._ledger.ends
 
-        async def is_settled(client: RemoteCluster, _: int) -> bool:
-            stable = [await self._offset(client, p, _LATEST, _LAST_STABLE) for p in places]
+        async def are_logs_final(client: RemoteCluster, _: int) -> bool:
+            stable = [
+                await self._list_offset(client, p, _LATEST, _LAST_STABLE) for p in partitions
+            ]
             await asyncio.sleep(_SETTLED_S)
-            ends = [await self._offset(client, p, _LATEST, _LOG_END) for p in places]
-            for place, end in zip(places, stable, strict=True):
-                self._ledger.ended_at(place, end, None)
+            ends = [await self._list_offset(client, p, _LATEST, _LOG_END) for p in partitions]
+            for partition, end in zip(partitions, stable, strict=True):
+                self._ledger.record_end_offset(partition, end, None)
             return stable == ends
 
         try:
             if self._doubt is None:
                 await self._watch.wait_in_sync()
-                await self._watch.attempt(
-                    is_settled, "the wait for all records to be committed"
+                await self._watch.retry(
+                    are_logs_final, "the wait for all records to be committed"
                 )
         except ExperimentFailed as error:
             self._doubt = str(error)
 
-    async def read_rest(self, is_rewritten: Callable[[TopicPartition], bool]) -> None:
+    async def read_remaining_records(
+        self, may_have_lost_committed: Callable[[TopicPartition], bool]
+    ) -> None:
         """Read all partitions to their ends, and find the records that lie ahead of each group.
 
         Args:
-            is_rewritten: True if a partition may have lost committed records. What the run has read
+            may_have_lost_committed: True if a partition may have lost committed records. What the run has read
                 from it earlier is then no evidence.
         """
         ledger = self._ledger
         timeout_s = TIMEOUT_S if self._doubt is None else _UNSETTLED_S
 
-        async def read(place: TopicPartition, client: RemoteCluster, _: int) -> bool:
-            start = await self._offset(client, place, _EARLIEST)
-            if start == 0 or is_rewritten(place):
-                ledger.stored[place] = StoredRecords()
-            ledger.stored[place].start = start
-            await self._read(client, place, ledger.stored[place])
+        async def read(partition: TopicPartition, client: RemoteCluster, _: int) -> bool:
+            start = await self._list_offset(client, partition, _EARLIEST)
+            if start == 0 or may_have_lost_committed(partition):
+                ledger.stored[partition] = StoredRecords()
+            ledger.stored[partition].start = start
+            await self._read_to_end(client, partition, ledger.stored[partition])
             return True
 
-        for place in ledger.ends:
+        for partition in ledger.ends:
             doubt = self._doubt
             try:
-                await self._watch.attempt(
-                    partial(read, place), f"the read of {place}", timeout_s
+                await self._watch.retry(
+                    partial(read, partition), f"the read of {partition}", timeout_s
                 )
             except ExperimentFailed as error:
                 doubt = doubt or str(error)
-            ledger.stored[place].doubt = doubt
+            ledger.stored[partition].doubt = doubt
         for group in ledger.groups:
             with suppress(ExperimentFailed):  # `ahead` then lacks the partitions
-                await self._watch.attempt(partial(self._read_ahead, group), group, timeout_s)
+                await self._watch.retry(
+                    partial(self._read_unconsumed_records, group), group, timeout_s
+                )
 
-    async def _read_ahead(self, group: str, client: RemoteCluster, broker: int) -> bool:
-        commits = await self._commits(group, client, broker)
-        for plan in (each for each in self._experiment.consumers if each.group == group):
-            for place, stored in self._ledger.stored.items():
-                if place.topic == plan.topic:
-                    position = commits.get(place, -1)
+    async def _read_unconsumed_records(
+        self, group: str, client: RemoteCluster, broker: int
+    ) -> bool:
+        commits = await self._fetch_committed_offsets(group, client, broker)
+        for plan in (plan for plan in self._experiment.consumers if plan.group == group):
+            for partition, stored in self._ledger.stored.items():
+                if partition.topic == plan.topic:
+                    position = commits.get(partition, -1)
                     if not stored.start <= position <= stored.position:
                         position = stored.position if starts_at_end(plan) else stored.start
-                    await self._read(client, place, rest := StoredRecords(position))
-                    self._ledger.groups[group].ahead[place] = rest.numbers
+                    await self._read_to_end(client, partition, rest := StoredRecords(position))
+                    self._ledger.groups[group].ahead[partition] = rest.numbers
         return True
 
-    async def _offset(
+    async def _list_offset(
         self,
         client: RemoteCluster,
-        place: TopicPartition,
+        partition: TopicPartition,
         time: int,
         level: int | None = _WATERMARK,
     ) -> int:
-        leader = self._watch.partitions[place].leader
-        found = await client.list_offsets(place.topic, leader, [place.partition], time, level)
-        return found[place.partition]
+        leader = self._watch.partitions[partition].leader
+        offsets = await client.list_offsets(
+            partition.topic, leader, [partition.partition], time, level
+        )
+        return offsets[partition.partition]
 
-    async def _read(
-        self, client: RemoteCluster, place: TopicPartition, stored: StoredRecords
+    async def _read_to_end(
+        self, client: RemoteCluster, partition: TopicPartition, stored: StoredRecords
     ) -> None:
-        end = await self._offset(client, place, _LATEST, _LAST_STABLE)
+        end = await self._list_offset(client, partition, _LATEST, _LAST_STABLE)
         while (position := stored.position) < end:
             request = fetch_request(
-                {place: position},
+                {partition: position},
                 0,
                 isolation="read_committed",
                 partition_bytes_max=_FETCH_BYTES,
             )
-            result = (await client.fetch(self._watch.partitions[place].leader, request))[place]
+            result = (await client.fetch(self._watch.partitions[partition].leader, request))[
+                partition
+            ]
             is_gone = result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
-            if is_gone and (start := await self._offset(client, place, _EARLIEST)) > position:
-                stored.jump(start)
+            if (
+                is_gone
+                and (start := await self._list_offset(client, partition, _EARLIEST)) > position
+            ):
+                stored.skip_to_offset(start)
                 continue
             check(result.error_code)
             for batch in cast("Sequence[Batch]", result.batches):
                 if not stored.epochs or stored.epochs[-1][1] != batch.leader_epoch:
                     stored.epochs.append((batch.base_offset, batch.leader_epoch))
-            records, stored.position = read_partition(place, result, position, "read_committed")
+            records, stored.position = read_partition(
+                partition, result, position, "read_committed"
+            )
             stored.add((r.offset, *record_id(r.offset, r.key, r.headers)) for r in records)
             if stored.position == position:
                 raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
 
-    async def _commits(
+    async def _fetch_committed_offsets(
         self, group: str, client: RemoteCluster, broker: int
     ) -> dict[TopicPartition, int]:
         coordinator = await self._watch.find_coordinator(group, client, broker)
         if coordinator is None or coordinator in self._watch.struck:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         shape: Shape = {"group_id": group, "topics": None, "require_stable": False}
-        answer = await client.request(coordinator, ApiKey.OFFSET_FETCH, shape, 7)
-        check(answer.error_code)
+        response = await client.request(coordinator, ApiKey.OFFSET_FETCH, shape, 7)
+        check(response.error_code)
         return {
-            place: each.committed_offset
-            for topic in answer.topics
-            for each in topic.partitions
-            if (place := TopicPartition(topic.name, each.partition_index)) in self._ledger.ends
+            partition: entry.committed_offset
+            for topic in response.topics
+            for entry in topic.partitions
+            if (partition := TopicPartition(topic.name, entry.partition_index))
+            in self._ledger.ends
         }

@@ -47,7 +47,8 @@ class NumberRanges:
         if low < high:
             first = min(first, self._starts[low])
             end = max(end, self._ends[high - 1])
-        self._starts[low:high], self._ends[low:high] = [first], [end]
+        self._starts[low:high] = [first]
+        self._ends[low:high] = [end]
         self._count += count - known
         return known
 

@@ -42,13 +42,13 @@ class PauseCauses:
         ledger: Ledger,
         faults: Sequence[FaultSpan],
         watch: ClusterWatch,
-        seen: Observations,
+        observations: Observations,
     ) -> None:
         self._experiment = experiment
         self._ledger = ledger
         self._faults = faults
         self._watch = watch
-        self._seen = seen
+        self._observations = observations
         self._partitions = {str(partition): partition for partition in ledger.ends}
         self._controllers = [change for change in watch.changes if change.of == "controller"]
 
@@ -59,14 +59,14 @@ class PauseCauses:
             writes: the pauses of writes.
         """
         partition = self._partitions[stall.partition]
-        of_group = list(self._group_states(stall, writes))
-        of_clients = list(self._client_states(partition, stall.group))
+        of_group = list(self._group_blocked_spans(stall, writes))
+        of_clients = list(self._client_blocked_spans(partition, stall.group))
         phases: dict[str, float] = defaultdict(float)
-        for from_s, to_s in pairwise(self._edges(stall, [*of_group, *of_clients])):
+        for from_s, to_s in pairwise(self._state_change_times(stall, [*of_group, *of_clients])):
             at_s = (from_s + to_s) / 2
             text = (
                 _state_at(of_group, at_s)
-                or self._obstacle(partition, at_s, stall.group)
+                or self._explain_unavailability(partition, at_s, stall.group)
                 or _state_at(of_clients, at_s)
                 or self._overlapping_faults(partition, at_s)
             )
@@ -78,7 +78,7 @@ class PauseCauses:
         named = [f"For {s:.1f} s, {text}." for text, s in phases.items() if s >= least_s]
         return " ".join(named) if phases.keys() - {_UNEXPLAINED} else "Its cause is unknown."
 
-    def _edges(self, stall: Stall, spans: Sequence[_Span]) -> list[float]:
+    def _state_change_times(self, stall: Stall, spans: Sequence[_Span]) -> list[float]:
         """Return the times within a pause at which any state changed."""
         subjects = (stall.partition, "controller")
         times = [change.at_s for change in self._watch.changes if change.of in subjects]
@@ -88,12 +88,12 @@ class PauseCauses:
         within = (time for time in times if stall.from_s < time < stall.to_s)
         return sorted({stall.from_s, stall.to_s, *within})
 
-    def _group_states(self, stall: Stall, writes: Sequence[Stall]) -> Iterator[_Span]:
+    def _group_blocked_spans(self, stall: Stall, writes: Sequence[Stall]) -> Iterator[_Span]:
         """Yield the times in which a group could not read, even from a healthy partition."""
         if stall.group is None:
             return
         partition = self._partitions[stall.partition]
-        yield from self._without_coordinator(stall.group)
+        yield from self._spans_without_coordinator(stall.group)
         yield from self._open_transactions(stall.group, partition)
         for idle, from_s, to_s, why in self._ledger.groups[stall.group].owners.idle_spans:
             if idle == partition:
@@ -103,7 +103,7 @@ class PauseCauses:
                 if pause.partition == stall.partition:
                     yield pause.from_s, pause.to_s, "writes paused, too"
 
-    def _without_coordinator(self, group: str) -> Iterator[tuple[float, float, str]]:
+    def _spans_without_coordinator(self, group: str) -> Iterator[tuple[float, float, str]]:
         changes = [*self._watch.coordinators.get(group, ()), (math.inf, None)]
         for (from_s, broker), (to_s, _) in pairwise(changes):
             if broker is None:
@@ -127,11 +127,15 @@ class PauseCauses:
             if is_transacting and acked < len(ledger.sent[index]):
                 text = f"a transaction of {producer.name} was unfinished, which read_committed waits for"
                 own = (
-                    each for each in self._faults if each.client == producer.name and each.lasts
+                    fault
+                    for fault in self._faults
+                    if fault.client == producer.name and fault.lasts
                 )
-                yield from ((each.at_s, each.ended_s or math.inf, text) for each in own)
+                yield from ((fault.at_s, fault.ended_s or math.inf, text) for fault in own)
 
-    def _client_states(self, partition: TopicPartition, group: str | None) -> Iterator[_Span]:
+    def _client_blocked_spans(
+        self, partition: TopicPartition, group: str | None
+    ) -> Iterator[_Span]:
         """Yield the times in which a client could wait, although the partition's leader worked."""
         requests = "writes" if group is None else "fetches"
         for (led, broker, _), (from_s, to_s) in self._watch.replaced_leaders.items():
@@ -146,7 +150,7 @@ class PauseCauses:
                 for backlog in find_backlogs(stream):
                     yield backlog.from_s, backlog.to_s, text
 
-    def _lasting(self, at_s: float) -> list[FaultSpan]:
+    def _active_faults_at(self, at_s: float) -> list[FaultSpan]:
         return [f for f in self._faults if f.lasts and f.at_s <= at_s < (f.ended_s or math.inf)]
 
     def _unnoticed_crashes(self, partition: TopicPartition, at_s: float) -> Iterator[FaultSpan]:
@@ -154,10 +158,10 @@ class PauseCauses:
 
         Such a broker does not serve even after a restart, because its old session must expire first.
         """
-        role = self._seen.role_at(partition, at_s)
+        role = self._observations.role_at(partition, at_s)
         for fault in self._faults:
             if fault.do == "crash" and fault.at_s <= at_s < (fault.in_sync_s or math.inf):
-                before = self._seen.role_at(partition, fault.at_s)
+                before = self._observations.role_at(partition, fault.at_s)
                 still_leads = (
                     role.leader in fault.brokers and role.leader_epoch == before.leader_epoch
                 )
@@ -165,18 +169,22 @@ class PauseCauses:
                     yield fault
 
     def _possible_controllers(self, at_s: float) -> list[int]:
-        return Connectivity(self._lasting(at_s)).possible_controllers(self._watch.voters)
+        return Connectivity(self._active_faults_at(at_s)).possible_controllers(
+            self._watch.voters
+        )
 
     def _lacks_quorum(self, at_s: float) -> bool:
         # The voters of a cluster that does not answer DescribeQuorum are unknown.
         return bool(self._watch.voters) and not self._possible_controllers(at_s)
 
-    def _obstacle(
+    def _explain_unavailability(
         self, partition: TopicPartition, at_s: float, group: str | None
     ) -> str | None:
         """Return what kept the leader of a partition from serving at a time."""
-        role = self._seen.role_at(partition, at_s)
-        links = Connectivity([*self._unnoticed_crashes(partition, at_s), *self._lasting(at_s)])
+        role = self._observations.role_at(partition, at_s)
+        links = Connectivity(
+            [*self._unnoticed_crashes(partition, at_s), *self._active_faults_at(at_s)]
+        )
         if self._lacks_quorum(at_s) and (role.leader is None or links.outage(role.leader)):
             return f"{_NO_QUORUM}, so it could not elect a leader"
         if role.leader is None:
@@ -186,31 +194,31 @@ class PauseCauses:
         plans = [plan for plan in self._experiment.producers if plan.topic == partition.topic]
         if group is None and not any(plan.command or acks_of(plan) == -1 for plan in plans):
             return None
-        if len(role.isr) < (min_isr := self._seen.min_isr_at(partition, at_s)):
+        if len(role.isr) < (min_isr := self._observations.min_isr_at(partition, at_s)):
             return f"the ISR was smaller than {MIN_ISR}={min_isr}"
-        return self._missing_follower(role.leader, role.isr, links, at_s)
+        return self._explain_wait_for_follower(role.leader, role.isr, links, at_s)
 
-    def _missing_follower(
+    def _explain_wait_for_follower(
         self, leader: int, isr: Sequence[int], links: Connectivity, at_s: float
     ) -> str | None:
         """Return what a leader waited for, if it could not reach a replica in its ISR."""
-        barriers = (links.barrier(leader, follower) for follower in isr)
+        barriers = (links.fault_between(leader, follower) for follower in isr)
         if (barrier := next(filter(None, barriers), None)) is None:
             return None
         if self._lacks_quorum(at_s):
             return f"{_NO_QUORUM}, so the ISR could not shrink"
-        if cut := self._cut_from_controller(leader, links, at_s):
+        if cut := self._fault_blocking_heartbeats(leader, links, at_s):
             return f"no new leader had been elected since {cut.text}"
         return f"the leader waited for its ISR to shrink after {barrier.text}"
 
-    def _cut_from_controller(
+    def _fault_blocking_heartbeats(
         self, broker: int, links: Connectivity, at_s: float
     ) -> FaultSpan | None:
         """Return the fault that stops a broker's heartbeats, whichever voter is the controller."""
         possible = self._possible_controllers(at_s)
         elected = [change.leader for change in self._controllers if change.at_s <= at_s]
         candidates = [voter for voter in possible if voter in elected[-1:]] or possible
-        cuts = [links.cut(broker, voter) for voter in candidates]
+        cuts = [links.fault_cutting_link(broker, voter) for voter in candidates]
         return cuts[0] if cuts and all(cuts) else None
 
     def _overlapping_faults(self, partition: TopicPartition, at_s: float) -> str | None:
@@ -218,7 +226,7 @@ class PauseCauses:
         writers = [p.name for p in self._experiment.producers if p.topic == partition.topic]
         texts = [
             fault.text
-            for fault in self._lasting(at_s)
+            for fault in self._active_faults_at(at_s)
             if not fault.is_outage and fault.client in (None, *writers)
         ]
         these = "this fault" if len(texts) == 1 else "these faults"

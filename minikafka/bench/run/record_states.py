@@ -47,23 +47,30 @@ class RecordStates:
         self._ledger = ledger
         schedules = [SendSchedule(plan) for plan in experiment.producers]
         self.writes = {
-            key: self._of_write(key, schedules[key[0]], end_s) for key in ledger.streams
+            key: self._classify_writes(key, schedules[key[0]], end_s) for key in ledger.streams
         }
         self.reads: dict[str, dict[StreamKey, States]] = {name: {} for name in ledger.groups}
         for plan in experiment.consumers:
             if not plan.command:
-                self.reads[plan.group] |= dict(self._of_reads(plan))
+                self.reads[plan.group] |= dict(self._classify_reads(plan))
 
-    def _of_write(self, key: StreamKey, schedule: SendSchedule, end_s: float) -> States:
-        (producer, place), stream = key, self._ledger.streams[key]
-        log = self._ledger.stored[place]
+    def _classify_writes(self, key: StreamKey, schedule: SendSchedule, end_s: float) -> States:
+        producer, topic_partition = key
+        stream = self._ledger.streams[key]
+        log = self._ledger.stored[topic_partition]
         acked = stream.acked
         stored = log.numbers[producer]
         sent = acked | stored
         for part in self._ledger.sent[producer]:
-            first, end = (schedule.count(place.partition, at) for at in (part.start, part.stop))
+            first, end = (
+                schedule.count_in_partition(topic_partition.partition, at)
+                for at in (part.start, part.stop)
+            )
             sent |= NumberRanges([range(first, end)])
-        planned = max(sent.end, schedule.count(place.partition, schedule.due(end_s)))
+        planned = max(
+            sent.end,
+            schedule.count_in_partition(topic_partition.partition, schedule.count_due(end_s)),
+        )
         unknown = sent - stored if log.doubt or log.unread else NumberRanges()
         if log.doubt is None and unknown:  # a record is lost if its own offset was read
             unknown -= NumberRanges(
@@ -81,20 +88,20 @@ class RecordStates:
             "unknown": unknown,
         }
 
-    def _of_reads(self, plan: ConsumerPlan) -> Iterator[tuple[StreamKey, States]]:
+    def _classify_reads(self, plan: ConsumerPlan) -> Iterator[tuple[StreamKey, States]]:
         account = self._ledger.groups[plan.group]
         topic = self._experiment.topics[plan.topic]
         for partition in range(topic.partitions):
-            place = TopicPartition(plan.topic, partition)
-            log = self._ledger.stored[place]
-            ahead = account.ahead.get(place)
+            topic_partition = TopicPartition(plan.topic, partition)
+            log = self._ledger.stored[topic_partition]
+            ahead = account.ahead.get(topic_partition)
             for producer in range(OTHERS, len(self._experiment.producers)):
-                key = (producer, place)
+                key = (producer, topic_partition)
                 processed = account.numbers[key]
                 stored = log.numbers[producer]
                 if key in self.writes:
                     everything = NumberRanges(
-                        p for each in self.writes[key].values() for p in each
+                        p for numbers in self.writes[key].values() for p in numbers
                     )
                     unknown = self.writes[key]["unknown"] - processed
                 elif producer == OTHERS:  # the first offsets are those of the topic's `records`
@@ -119,7 +126,7 @@ class RecordStates:
                 if any(states.values()):
                     yield key, states
 
-    def dirty(self, group: str) -> int:
+    def count_dirty_reads(self, group: str) -> int:
         """Return how many processed records are known to be missing from the log."""
         count = 0
         for key, states in self.reads[group].items():
@@ -131,19 +138,23 @@ class RecordStates:
                 count += len(states["processed"] - log.numbers[key[0]])
         return count
 
-    def results(self, plan: ConsumerPlan) -> tuple[int, int, int]:
+    def count_bad_results(self, plan: ConsumerPlan) -> tuple[int, int, int]:
         """Return how many results of `writes_to` are missing, duplicated and unknown."""
         missing = duplicated = unknown = 0
-        for (producer, place), states in self.reads[plan.group].items():
-            if place.topic == plan.topic:
-                log = self._ledger.stored[TopicPartition(str(plan.writes_to), place.partition)]
-                ahead = self._ledger.groups[plan.group].ahead.get(place)
-                stored = self._ledger.stored[place].numbers[producer]
+        for (producer, topic_partition), states in self.reads[plan.group].items():
+            if topic_partition.topic == plan.topic:
+                log = self._ledger.stored[
+                    TopicPartition(str(plan.writes_to), topic_partition.partition)
+                ]
+                ahead = self._ledger.groups[plan.group].ahead.get(topic_partition)
+                stored = self._ledger.stored[topic_partition].numbers[producer]
                 done = (states["processed"] | states["skipped"]) & stored
                 done -= (ahead or {}).get(producer, NumberRanges())
                 count = len(done - log.numbers[producer])
                 is_sure = ahead is not None and not (log.doubt or log.unread)
-                missing = missing + count * is_sure
-                unknown = unknown + count * (not is_sure)
+                if is_sure:
+                    missing += count
+                else:
+                    unknown += count
                 duplicated += log.duplicated[producer]
         return missing, duplicated, unknown

@@ -27,7 +27,7 @@ _HARMS_MAX = 200
 """The limit for each kind. Harms are merged if a drawing could not tell them apart."""
 
 
-def row_of(
+def build_row(
     experiment: Experiment,
     ledger: Ledger,
     states: RecordStates,
@@ -37,65 +37,70 @@ def row_of(
 ) -> ExperimentRow:
     """Return the row of a run that has ended, without its notes and sentences."""
     own = [index for index, plan in enumerate(experiment.producers) if not plan.command]
-    totals = structs.asdict(_writes(ledger, states, own, end_s)) if own else {}
+    totals = structs.asdict(_compute_write_figures(ledger, states, own, end_s)) if own else {}
     row = ExperimentRow(seconds=round(end_s, 3), roles=list(roles), faults=faults, **totals)
     row.producers = {
-        experiment.producers[index].name: _writes(ledger, states, [index], end_s)
+        experiment.producers[index].name: _compute_write_figures(ledger, states, [index], end_s)
         for index in own
     }
-    row.stored = sum(each.count for each in ledger.stored.values())
+    row.stored = sum(log.count for log in ledger.stored.values())
     if not own:
-        results = {each.writes_to for each in experiment.consumers}
+        results = {plan.writes_to for plan in experiment.consumers}
         written = sum(log.count for p, log in ledger.stored.items() if p.topic not in results)
-        written -= sum(each.records for each in experiment.topics.values())
+        written -= sum(topic.records for topic in experiment.topics.values())
         row.records_per_s = round(written / end_s, 1)
     row.longest_pause_s = round(ledger.stalls.longest_s, 3)
     for phase in dict.fromkeys(phase for _, phase in ledger.latencies):
-        histograms = (each for key, each in ledger.latencies.items() if key[1] == phase)
+        histograms = (
+            histogram for key, histogram in ledger.latencies.items() if key[1] == phase
+        )
         row.latency_by_phase_ms[phase] = LatencyHistogram(histograms).latency()
-    row.series = ledger.series.series(end_s, list(ledger.groups), roles)
-    sizes = (len(each.isr) for each in roles if each.of != "controller" and each.at_s <= end_s)
+    row.series = ledger.series.to_series(end_s, list(ledger.groups), roles)
+    sizes = (len(role.isr) for role in roles if role.of != "controller" and role.at_s <= end_s)
     row.isr_min = min(sizes, default=None)
     stalls = ledger.stalls.stalls()
     for name, account in ledger.groups.items():
-        row.groups[name] = _group(experiment, ledger, states, name)
-        row.groups[name].caught_up_s = _caught_up_s(experiment, row, name)
+        row.groups[name] = _compute_group_figures(experiment, ledger, states, name)
+        row.groups[name].caught_up_s = _catch_up_time_s(experiment, row, name)
         stalls += account.stalls.stalls()
-    row.stalls = sorted(stalls, key=lambda each: each.from_s)
-    row.harms = list(_harms(ledger, states, end_s))
-    _time_failovers(row)
+    row.stalls = sorted(stalls, key=lambda stall: stall.from_s)
+    row.harms = list(_find_affected_records(ledger, states, end_s))
+    _set_failover_times(row)
     return row
 
 
-def _time_failovers(row: ExperimentRow) -> None:
-    def longest(name: str) -> float | None:
-        times = ((getattr(each, name), each.at_s) for each in row.faults)
+def _set_failover_times(row: ExperimentRow) -> None:
+    def longest_time_until(name: str) -> float | None:
+        times = ((getattr(fault, name), fault.at_s) for fault in row.faults)
         return max(
             (round(at - since, 3) for at, since in times if at is not None), default=None
         )
 
-    row.new_leader_s, row.new_controller_s = longest("led_s"), longest("controlled_s")
-    row.next_write_s = longest("resumed_s")
+    row.new_leader_s = longest_time_until("led_s")
+    row.new_controller_s = longest_time_until("controlled_s")
+    row.next_write_s = longest_time_until("resumed_s")
     if row.faults:
-        ends = [each.in_sync_s or each.ended_s or each.at_s for each in row.faults]
-        row.recovered_s = max(*ends, *(each.at_s for each in row.roles))
+        ends = [fault.in_sync_s or fault.ended_s or fault.at_s for fault in row.faults]
+        row.recovered_s = max(*ends, *(role.at_s for role in row.roles))
 
 
-def _totals(streams: Iterable[States]) -> Counter[str]:
+def _count_by_state(streams: Iterable[States]) -> Counter[str]:
     totals: Counter[str] = Counter()
     for states in streams:
         totals.update({name: len(numbers) for name, numbers in states.items()})
     return totals
 
 
-def _writes(
+def _compute_write_figures(
     ledger: Ledger, states: RecordStates, producers: Sequence[int], end_s: float
 ) -> WriteFigures:
-    streams = {key: each for key, each in ledger.streams.items() if key[0] in producers}
-    totals = _totals(states.writes[key] for key in streams)
-    acknowledged = sum(len(each.acked) for each in streams.values())
+    streams = {key: stream for key, stream in ledger.streams.items() if key[0] in producers}
+    totals = _count_by_state(states.writes[key] for key in streams)
+    acknowledged = sum(len(stream.acked) for stream in streams.values())
     sent = totals.total() - totals["unsent"]
-    latencies = (each for key, each in ledger.latencies.items() if key[0] in producers)
+    latencies = (
+        histogram for key, histogram in ledger.latencies.items() if key[0] in producers
+    )
     return WriteFigures(
         planned=totals.total(),
         sent=sent,
@@ -103,16 +108,20 @@ def _writes(
         failed=sent - acknowledged,
         lost=totals["lost"],
         unknown=totals["unknown"],
-        duplicated=sum(ledger.stored[place].duplicated[of] for of, place in streams),
-        reordered=sum(ledger.stored[place].reordered[of] for of, place in streams),
+        duplicated=sum(
+            ledger.stored[partition].duplicated[producer] for producer, partition in streams
+        ),
+        reordered=sum(
+            ledger.stored[partition].reordered[producer] for producer, partition in streams
+        ),
         records_per_s=round(acknowledged / end_s, 1),
-        longest_pause_s=round(max(each.longest_pause_s for each in streams.values()), 3),
+        longest_pause_s=round(max(stream.longest_pause_s for stream in streams.values()), 3),
         latency_ms=LatencyHistogram(latencies).latency(),
         states=dict(totals),
     )
 
 
-def _group(
+def _compute_group_figures(
     experiment: Experiment, ledger: Ledger, states: RecordStates, name: str
 ) -> GroupFigures:
     account = ledger.groups[name]
@@ -124,26 +133,29 @@ def _group(
         lag=account.lag_at_end,
         lag_max=account.lag_max,
     )
-    plans = [each for each in experiment.consumers if each.group == name]
-    if all(each.command for each in plans):
+    plans = [plan for plan in experiment.consumers if plan.group == name]
+    if all(plan.command for plan in plans):
         return figures
     after_ends = account.repeats[1:] or [0]
-    totals = _totals(states.reads[name].values())
+    totals = _count_by_state(states.reads[name].values())
     figures.states = dict(totals)
     figures.repeated = sum(account.repeats)
     figures.repeated_median = statistics.median_low(after_ends)
     figures.repeated_max = max(after_ends)
-    figures.skipped, figures.pending = totals["skipped"], totals["pending"]
-    figures.unknown, figures.dirty = totals["unknown"], states.dirty(name)
-    if any(each.command for each in plans):  # a command reports no records
+    figures.skipped = totals["skipped"]
+    figures.pending = totals["pending"]
+    figures.unknown = totals["unknown"]
+    figures.dirty = states.count_dirty_reads(name)
+    if any(plan.command for plan in plans):  # a command reports no records
         figures.unknown = totals["unknown"] + totals["skipped"]
         figures.skipped = 0
         figures.states |= {"skipped": 0, "unknown": figures.unknown}
-    if writers := {each.writes_to: each for each in plans if each.writes_to}:
-        counts = map(sum, zip(*map(states.results, writers.values()), strict=True))
+    if writers := {plan.writes_to: plan for plan in plans if plan.writes_to}:
+        counts = map(sum, zip(*map(states.count_bad_results, writers.values()), strict=True))
         figures.results_missing, figures.results_duplicated, unknown = counts
         figures.unknown += unknown
-    figures.revoked, figures.revoked_partitions = account.revoked.total(), len(account.revoked)
+    figures.revoked = account.revoked.total()
+    figures.revoked_partitions = len(account.revoked)
     if None not in account.generations:
         figures.rebalances = sum(account.generations.values())
     figures.stopped_s = round(account.stopped_s, 3)
@@ -152,13 +164,13 @@ def _group(
     return figures
 
 
-def _caught_up_s(experiment: Experiment, row: ExperimentRow, group: str) -> float | None:
+def _catch_up_time_s(experiment: Experiment, row: ExperimentRow, group: str) -> float | None:
     """Return None if the group was still behind at the end of the load, when catching up is easy."""
-    plans = [each for each in experiment.consumers if each.group == group]
-    topics = {each.topic for each in plans}
+    plans = [plan for plan in experiment.consumers if plan.group == group]
+    topics = {plan.topic for plan in plans}
     step_s = row.series.step_s
-    usual = sum(each.rate for each in experiment.producers if each.topic in topics)
-    stalls = (each for each in row.stalls if each.group == group)
+    usual = sum(plan.rate for plan in experiment.producers if plan.topic in topics)
+    stalls = (stall for stall in row.stalls if stall.group == group)
     if row.groups[group].lag > usual or any(
         s.from_s + 1 < row.seconds <= s.to_s for s in stalls
     ):
@@ -166,18 +178,24 @@ def _caught_up_s(experiment: Experiment, row: ExperimentRow, group: str) -> floa
     lags = row.series.lag[group][: round(row.seconds / step_s)]
     behind = (index + 1 for index, lag in enumerate(lags) if lag is not None and lag > usual)
     ends = [
-        *(each.ended_s or each.at_s for each in row.faults),
-        *(each.start for each in plans),
+        *(fault.ended_s or fault.at_s for fault in row.faults),
+        *(plan.start for plan in plans),
     ]
     return round(max(0.0, max(behind, default=0) * step_s - max(ends)), 3)
 
 
-def _harms(ledger: Ledger, states: RecordStates, end_s: float) -> Iterator[AffectedRecords]:
-    found: dict[tuple[Any, str | None], list[tuple[float, float, int]]] = defaultdict(list)
+def _find_affected_records(
+    ledger: Ledger, states: RecordStates, end_s: float
+) -> Iterator[AffectedRecords]:
+    spans_by_outcome: dict[tuple[Any, str | None], list[tuple[float, float, int]]] = (
+        defaultdict(list)
+    )
 
     def add(kind: str, group: str | None, key: StreamKey, numbers: NumberRanges) -> None:
         time_s = ledger.streams[key].planned_s
-        found[kind, group] += [(time_s(p.start), time_s(p.stop - 1), len(p)) for p in numbers]
+        spans_by_outcome[kind, group] += [
+            (time_s(p.start), time_s(p.stop - 1), len(p)) for p in numbers
+        ]
 
     for key, own in states.writes.items():
         add("lost", None, key, own["lost"])
@@ -188,9 +206,10 @@ def _harms(ledger: Ledger, states: RecordStates, end_s: float) -> Iterator[Affec
             if key in reads:
                 add("skipped", group, key, reads[key]["skipped"])
                 add("repeated", group, key, ledger.groups[group].again[key])
-    for (kind, group_name), spans in found.items():
+    for (kind, group_name), spans in spans_by_outcome.items():
         last: AffectedRecords | None = None
         for from_s, to_s, count in sorted(spans):
             if last is None or from_s > last.to_s + end_s / _HARMS_MAX:
                 yield (last := AffectedRecords(kind, round(from_s, 3), 0.0, 0, group_name))
-            last.to_s, last.count = max(last.to_s, round(to_s, 3)), last.count + count
+            last.to_s = max(last.to_s, round(to_s, 3))
+            last.count = last.count + count

@@ -16,22 +16,22 @@ from minikafka.bench.clients.producing import FLUSH_S
 from minikafka.bench.experiment import Experiment, ExperimentFailed, ProducerPlan
 from minikafka.bench.results import ExperimentRow
 from minikafka.bench.run.admin_requests import create_topic, fill_topic
-from minikafka.bench.run.broker_choice import chosen_endpoints
+from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.cluster_watch import ClusterWatch
-from minikafka.bench.run.clusters import BenchCluster, bench_cluster, own_cluster
+from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.record_states import RecordStates
-from minikafka.bench.run.row_figures import row_of
+from minikafka.bench.run.row_figures import build_row
 from minikafka.bench.run.stories import (
-    conditions_of,
-    explain,
-    limits_of,
-    overload_of,
+    add_explanations,
+    describe_implicit_settings,
+    describe_measurement_limits,
+    describe_overload,
     unused_keys,
 )
 from minikafka.bench.run.undo_log import UndoLog
@@ -64,8 +64,8 @@ _OVERHEAD_BYTES = 30  # key and framing
 async def run_on_sockets(experiment: Experiment, progress: Progress) -> ExperimentRow:
     """Run one row in real time; raise `ExperimentFailed` if it cannot go on."""
     with tempfile.TemporaryDirectory(prefix="minikafka-bench-") as folder:
-        async with bench_cluster(experiment) as cluster:
-            return await _Run(experiment, cluster, Path(folder), progress).row()
+        async with open_bench_cluster(experiment) as cluster:
+            return await _Run(experiment, cluster, Path(folder), progress).execute()
 
 
 def run_virtually(
@@ -87,8 +87,8 @@ def run_virtually(
     async def scenario(simulation: Simulation) -> None:
         if observe is not None:
             observe(simulation)
-        cluster = own_cluster(simulation.cluster, plan, simulation)
-        rows.append(await _Run(experiment, cluster, simulation, progress).row())
+        cluster = wrap_local_cluster(simulation.cluster, plan, simulation)
+        rows.append(await _Run(experiment, cluster, simulation, progress).execute())
 
     result = sim.run(
         scenario,
@@ -115,7 +115,7 @@ class _Run:
         self,
         experiment: Experiment,
         cluster: BenchCluster,
-        place: Simulation | Path,
+        environment: Simulation | Path,
         progress: Progress,
     ) -> None:
         security = None
@@ -126,10 +126,10 @@ class _Run:
         self._experiment = experiment
         self._cluster = cluster
         self._progress = progress
-        self._is_virtual = not isinstance(place, Path)
+        self._is_virtual = not isinstance(environment, Path)
         self._watch = watch = ClusterWatch(cluster.servers, security)
         self._ledger = ledger = Ledger(experiment)
-        self._load = Load(experiment, cluster, watch, ledger, place)
+        self._load = Load(experiment, cluster, watch, ledger, environment)
         self._undo = UndoLog(experiment, cluster, watch, progress)
         self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._undo)
         self._reader = LogReader(experiment, watch, ledger)
@@ -137,12 +137,12 @@ class _Run:
         self._conditions: list[str] = []
         self._late_s = self._cpu_s = 0.0
 
-    async def row(self) -> ExperimentRow:
+    async def execute(self) -> ExperimentRow:
         try:
             await self._prepare()
             await self._measure()
             self._progress("counting the records")
-            return await self._counted()
+            return await self._collect_results()
         except ExceptionGroup as group:
             error: BaseException = group
             while isinstance(error, ExceptionGroup):
@@ -150,19 +150,19 @@ class _Run:
             raise error from None
         finally:
             # A run is cancelled at most once, and that must not cut the repairs short.
-            leaving = asyncio.create_task(self._leave())
+            leaving = asyncio.create_task(self._clean_up())
             try:
                 await asyncio.shield(leaving)
             finally:
                 await leaving
 
-    async def _leave(self) -> None:
-        await self._faults.finish_changes()
+    async def _clean_up(self) -> None:
+        await self._faults.wait_for_pending_changes()
         await self._load.close()
-        await self._undo.leave()
+        await self._undo.undo_all()
         await self._watch.close()
 
-    async def _counted(self) -> ExperimentRow:
+    async def _collect_results(self) -> ExperimentRow:
         experiment = self._experiment
         ledger = self._ledger
         plan = self._experiment.cluster
@@ -171,30 +171,30 @@ class _Run:
         end_s = self._load.end_s
         is_old = str(plan.version).startswith(("2.", "3.", "4.0")) or plan.version == 4
         has_elr = not (self._cluster.is_kept or is_old)
-        seen = Observations(
+        observations = Observations(
             experiment, ledger, roles, spans, self._watch.topic_configs, has_elr=has_elr
         )
-        await self._reader.read_rest(seen.is_rewritten)
+        await self._reader.read_remaining_records(observations.may_have_lost_committed)
         ledger.close_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
-        row = row_of(experiment, ledger, states, end_s, roles, spans)
-        row.not_covered = self._faults.not_covered()
+        row = build_row(experiment, ledger, states, end_s, roles, spans)
+        row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = self._conditions
         row.notes = [
-            *limits_of(experiment, row, ledger, self._load.clients.values()),
-            *overload_of(row, self._late_s, self._cpu_s),
+            *describe_measurement_limits(experiment, row, ledger, self._load.clients.values()),
+            *describe_overload(row, self._late_s, self._cpu_s),
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,
             *unused_keys(experiment),
         ]
         pauses = PauseCauses(
-            experiment, ledger, self._faults.spans_until_repair(), self._watch, seen
+            experiment, ledger, self._faults.spans_until_repair(), self._watch, observations
         )
         writes = [stall for stall in row.stalls if stall.group is None]
         for stall in row.stalls:
             stall.cause = pauses.explain(stall, writes)
-        explain(row, experiment, ledger, states, seen)
+        add_explanations(row, experiment, ledger, states, observations)
         return row
 
     async def _prepare(self) -> None:
@@ -202,15 +202,17 @@ class _Run:
         watch = self._watch
         self._progress("starting")
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
-        await watch.refresh()
-        await self._undo.arrive()
+        await watch.restart_polling()
+        await self._undo.capture_initial_state()
         self._limit_retention()
         draws = Seeds(experiment.seed).generator("topics")
         for name, topic in experiment.topics.items():
-            brokers = await chosen_endpoints(watch, topic.brokers or (), draws)
-            self._undo.will_create(name)
-            on_taken = partial(self._undo.undone, name)
-            await create_topic(watch, name, topic, [int(each) for each in brokers], on_taken)
+            brokers = await resolve_endpoints(watch, topic.brokers or (), draws)
+            self._undo.plan_topic_deletion(name)
+            on_taken = partial(self._undo.mark_undone, name)
+            await create_topic(
+                watch, name, topic, [int(broker) for broker in brokers], on_taken
+            )
         for group in self._ledger.groups:
             await watch.coordinator(group)
         await watch.wait_in_sync(sorted(watch.brokers))
@@ -223,8 +225,10 @@ class _Run:
             watch.topic_configs[name] = [(0.0, configs[name])]
             for number in range(topic.partitions):
                 end = len(range(number, topic.records, topic.partitions))
-                self._ledger.ended_at(TopicPartition(name, number), end, None)
-        self._conditions = list(conditions_of(experiment, await watch.configs(None), configs))
+                self._ledger.record_end_offset(TopicPartition(name, number), end, None)
+        self._conditions = list(
+            describe_implicit_settings(experiment, await watch.configs(None), configs)
+        )
         await self._load.prepare()
 
     def _limit_retention(self) -> None:
@@ -235,11 +239,17 @@ class _Run:
             return
         for name, topic in experiment.topics.items():
             own = [
-                each for each in experiment.producers if each.topic == name and not each.command
+                producer
+                for producer in experiment.producers
+                if producer.topic == name and not producer.command
             ]
             sizes = {p.name: p.record_bytes if p.value is None else len(p.value) for p in own}
-            per_s = sum(each.rate * (sizes[each.name] + _OVERHEAD_BYTES) for each in own)
-            if per_s * (experiment.seconds or 0) > KEPT_BYTES_MAX and not self._expires(name):
+            per_s = sum(
+                producer.rate * (sizes[producer.name] + _OVERHEAD_BYTES) for producer in own
+            )
+            if per_s * (
+                experiment.seconds or 0
+            ) > KEPT_BYTES_MAX and not self._has_retention_config(name):
                 kept = max(KEPT_BYTES_MAX, int(per_s * _KEPT_S)) // topic.partitions
                 topic.config |= {
                     "retention.bytes": kept,
@@ -247,7 +257,7 @@ class _Run:
                 }
                 self._notes.append(f"To bound the memory, {name} had retention.bytes={kept}.")
 
-    def _expires(self, topic: str) -> bool:
+    def _has_retention_config(self, topic: str) -> bool:
         names = [*self._experiment.topics[topic].config, *self._experiment.cluster.config]
         for step in self._experiment.faults:
             if step.do == "set_config" and step.arguments.get("topic") == topic:
@@ -258,7 +268,7 @@ class _Run:
         experiment = self._experiment
         watch = self._watch
         load = self._load
-        watch.begin()
+        watch.mark_load_start()
         load.begin()
         # Only the brokers of this process count, and in virtual time nothing does.
         plan = experiment.cluster
@@ -267,14 +277,14 @@ class _Run:
         began_s = cpu_s()
         waited_s = self._processor_wait_s()
         async with asyncio.TaskGroup() as group:
-            expiring = [name for name in experiment.topics if self._expires(name)]
+            expiring = [name for name in experiment.topics if self._has_retention_config(name)]
             readers = (
-                self._reader.follow_commands(),
-                self._reader.follow_stable_ends(),
-                self._reader.trail(expiring),
-                self._tick(),
+                self._reader.poll_command_offsets(),
+                self._reader.poll_last_stable_offsets(),
+                self._reader.tail_expiring_topics(expiring),
+                self._supervise_and_sample(),
             )
-            beside = [group.create_task(each) for each in readers]
+            background_tasks = [group.create_task(reader) for reader in readers]
             faults = group.create_task(self._faults.run())
             if experiment.seconds is None:
                 await asyncio.wait([faults])
@@ -287,17 +297,17 @@ class _Run:
             self._late_s = max(self._late_s, self._processor_wait_s() - waited_s)
             await asyncio.wait([faults])
             await self._drain()
-            for task in beside:
+            for task in background_tasks:
                 task.cancel()
 
     def _processor_wait_s(self) -> float:
         return 0.0 if self._is_virtual else sum(processor_waits([os.getpid()]).values())
 
-    async def _tick(self) -> None:
+    async def _supervise_and_sample(self) -> None:
         shown = -1
         while True:
-            await self._load.tend()
-            self._faults.tend()
+            await self._load.supervise_clients()
+            self._faults.end_exhausted_faults()
             now_s = self._watch.now_s()
             spans = self._faults.spans
             self._ledger.sample_lags(now_s)
@@ -314,16 +324,18 @@ class _Run:
         await self._faults.repair_all()
         arrival_s = self._watch.now_s() + self._faults.in_transit_s()
         producers = [e for e in load.clients.values() if isinstance(e.plan, ProducerPlan)]
-        await load.wait(lambda: not any(each.is_running for each in producers), FLUSH_S + 5)
+        await load.wait_until(
+            lambda: not any(client.is_running for client in producers), FLUSH_S + 5
+        )
         await asyncio.sleep(max(0.0, arrival_s - self._watch.now_s()))
-        await self._reader.settle()
+        await self._reader.wait_for_final_logs()
         consumers = self._experiment.consumers
-        results = {each.writes_to for each in consumers if each.writes_to}
-        written = results | {each.topic for each in self._experiment.producers}
+        results = {plan.writes_to for plan in consumers if plan.writes_to}
+        written = results | {plan.topic for plan in self._experiment.producers}
         groups = [
-            each.group for each in consumers if each.stop is None and each.topic in written
+            plan.group for plan in consumers if plan.stop is None and plan.topic in written
         ]
-        await load.wait(lambda: not any(map(ledger.lag, groups)), DRAIN_S)
+        await load.wait_until(lambda: not any(map(ledger.lag, groups)), DRAIN_S)
         await load.stop()
-        if results or any(each.command for each in consumers):
-            await self._reader.settle()
+        if results or any(plan.command for plan in consumers):
+            await self._reader.wait_for_final_logs()

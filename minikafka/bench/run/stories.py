@@ -49,45 +49,54 @@ class _Loss(NamedTuple):
     cause: OutcomeCause
 
 
-def explain(
+def add_explanations(
     row: ExperimentRow,
     experiment: Experiment,
     ledger: Ledger,
     states: RecordStates,
-    seen: Observations,
+    observations: Observations,
 ) -> None:
     """Fill in the causes, the sentence, the story and the violations of a row."""
-    losses = _losses(ledger, states, seen)
-    row.causes = [each.cause for each in losses]
-    if any(each.kind == "ruled out" for each in row.causes):
+    losses = _first_loss_per_cause(ledger, states, observations)
+    row.causes = [loss.cause for loss in losses]
+    if any(cause.kind == "ruled out" for cause in row.causes):
         row.violations.append("lost-write")
     for index, plan in enumerate(experiment.producers):
         for of in () if plan.command else ("duplicated", "reordered"):
             if getattr(row.producers[plan.name], of):
-                row.causes.append(seen.of_retry(of, index))
+                row.causes.append(observations.explain_retry(of, index))
     for name, streams in states.reads.items():
-        skips = (seen.of_skips(name, key, own["skipped"]) for key, own in streams.items())
-        row.causes += chain(*skips, seen.of_repeats(name))
+        skips = (
+            observations.explain_skips(name, key, own["skipped"])
+            for key, own in streams.items()
+        )
+        row.causes += chain(*skips, observations.explain_repeats(name))
     row.causes = list({repr(cause): cause for cause in row.causes}.values())
     row.story = (
-        _lost(row, experiment, ledger, losses[0])
+        _lost_record_story(row, experiment, ledger, losses[0])
         if losses
-        else _duplicated(row, experiment, ledger) or _of_group(row, experiment, ledger, states)
+        else _duplicate_record_story(row, experiment, ledger)
+        or _skip_or_repeat_story(row, experiment, ledger, states)
     )
-    parts = list(_of_writes(row, ledger)) if experiment.producers else []
-    parts += _of_backlogs(experiment, ledger)
+    parts = list(_describe_writes(row, ledger)) if experiment.producers else []
+    parts += _describe_backlogs(experiment, ledger)
     for name in row.groups:
-        parts += [*_of_reads(row, name), *_of_delays(row, name, experiment, ledger)]
-    for move in (each for each in row.faults if each.do == "reassign"):
+        parts += [
+            *_describe_reads(row, name),
+            *_describe_group_delays(row, name, experiment, ledger),
+        ]
+    for move in (fault for fault in row.faults if fault.do == "reassign"):
         took = "had not finished at the end of the load"
         took = took if move.ended_s is None else f"took {move.ended_s - move.at_s:.1f} s"
-        parts.append(f"{_sentence(move.text)} The move {took}.")
+        parts.append(f"{_to_sentence(move.text)} The move {took}.")
     row.sentence = " ".join(filter(None, parts))
 
 
-def _losses(ledger: Ledger, states: RecordStates, seen: Observations) -> list[_Loss]:
+def _first_loss_per_cause(
+    ledger: Ledger, states: RecordStates, observations: Observations
+) -> list[_Loss]:
     """Return the first lost record of each cause, beginning with a loss that Kafka rules out."""
-    found: dict[tuple[str, str], _Loss] = {}
+    first_losses: dict[tuple[str, str], _Loss] = {}
     for key, own in states.writes.items():
         lost = own["lost"]
         records: list[tuple[int, AckedRun | None]] = [
@@ -97,59 +106,61 @@ def _losses(ledger: Ledger, states: RecordStates, seen: Observations) -> list[_L
         ]
         for number, run in records or [(part.start, None) for part in lost]:
             offset = -1 if run is None or run.offset < 0 else run.offset + number - run.first
-            cause = seen.of_loss(key, number, offset)
-            found.setdefault((cause.kind, cause.cure), _Loss(key, number, run, cause))
-    return sorted(found.values(), key=lambda each: each.cause.kind != "ruled out")
+            cause = observations.explain_loss(key, number, offset)
+            first_losses.setdefault((cause.kind, cause.cure), _Loss(key, number, run, cause))
+    return sorted(first_losses.values(), key=lambda loss: loss.cause.kind != "ruled out")
 
 
-def _why(row: ExperimentRow, of: str, group: str | None = None) -> str:
+def _describe_causes(row: ExperimentRow, of: str, group: str | None = None) -> str:
     """Return the end of a sentence about an outcome: its causes, their evidence and their cures."""
-    causes = [each for each in row.causes if (each.of, each.group) == (of, group)]
+    causes = [cause for cause in row.causes if (cause.of, cause.group) == (of, group)]
     reasons = ", and because ".join(
-        dict.fromkeys(each.reason for each in causes if each.reason)
+        dict.fromkeys(cause.reason for cause in causes if cause.reason)
     )
     parts = [f", because {reasons}." if reasons else "."]
     for cause in causes:
         if cause.kind == "ruled out":
             parts.append("Kafka rules this loss out for these settings.")
         elif not cause.reason:
-            parts.append(f"The cause {'of others ' * bool(reasons)}is unknown.")
+            parts.append(f"The cause {'of others ' if reasons else ''}is unknown.")
         parts.append(cause.evidence)
-    return " ".join(filter(None, dict.fromkeys([*parts, *(each.cure for each in causes)])))
+    return " ".join(filter(None, dict.fromkeys([*parts, *(cause.cure for cause in causes)])))
 
 
-def _pause(row: ExperimentRow, stalls: StallList, group: str | None, partitions: int) -> str:
+def _describe_longest_pause(
+    row: ExperimentRow, stalls: StallList, group: str | None, partitions: int
+) -> str:
     """Return the end of a sentence about the longest pause, with its extent and its cause."""
-    own = (each for each in row.stalls if each.group == group)
-    longest = max(own, key=lambda each: each.to_s - each.from_s)
-    count = sum(length_s >= stalls.longest_s / 2 for length_s in stalls.by_place.values())
+    own = (stall for stall in row.stalls if stall.group == group)
+    longest = max(own, key=lambda stall: stall.to_s - stall.from_s)
+    count = sum(length_s >= stalls.longest_s / 2 for length_s in stalls.by_partition.values())
     extent = f" {count} of {partitions} partitions paused for at least half as long."
-    return f"paused for {stalls.longest_s:.1f} s.{extent * (partitions > 1)} {longest.cause}"
+    return f"paused for {stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.cause}"
 
 
-def _latency(figures: WriteFigures) -> str:
+def _describe_latency(figures: WriteFigures) -> str:
     latency = figures.latency_ms
     if latency.p50 is None:
         return ""
     return f"{latency.p50:,.0f} ms, and the p99 was {latency.p99:,.0f} ms"
 
 
-def _were(count: int, noun: str = "record") -> str:
+def _format_count_with_verb(count: int, noun: str = "record") -> str:
     return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
-def _of_outcomes(row: ExperimentRow) -> Iterator[str]:
+def _describe_outcomes(row: ExperimentRow) -> Iterator[str]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
         yield f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
     if row.states.get("unsent"):
-        yield f"{_were(row.states['unsent'])} never sent, because a producer was down or blocked."
+        yield f"{_format_count_with_verb(row.states['unsent'])} never sent, because a producer was down or blocked."
     if row.acknowledged is None:
         yield f"The brokers stored {format_count(row.stored, 'record')}."
     elif row.lost:
         lost = f"{row.lost:,} of {format_count(row.acknowledged, 'acknowledged record')}"
-        yield f"{lost} {'was' if row.lost == 1 else 'were'} lost{_why(row, 'lost')}"
+        yield f"{lost} {'was' if row.lost == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
     elif not row.unknown:
         yield (
             "No acknowledged record was lost."
@@ -157,26 +168,30 @@ def _of_outcomes(row: ExperimentRow) -> Iterator[str]:
             else "No record was acknowledged."
         )
     if row.unknown:
-        yield f"The run cannot tell whether {_were(row.unknown)} stored."
+        yield f"The run cannot tell whether {_format_count_with_verb(row.unknown)} stored."
 
 
-def _of_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
-    yield from _of_outcomes(row)
+def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
+    yield from _describe_outcomes(row)
     if row.longest_pause_s >= STALL_S:
-        places = {place for _, place in ledger.streams} or ledger.ends
-        yield f"Writes {_pause(row, ledger.stalls, None, len(places))}"
-    if latency := _latency(row):
+        partitions = {partition for _, partition in ledger.streams} or ledger.ends
+        yield f"Writes {_describe_longest_pause(row, ledger.stalls, None, len(partitions))}"
+    if latency := _describe_latency(row):
         yield f"The median write took {latency}."
     for name, own in row.producers.items() if len(row.producers) > 1 else ():
-        median = f"; its median write took {_latency(own)}" if _latency(own) else ""
+        median = (
+            f"; its median write took {_describe_latency(own)}"
+            if _describe_latency(own)
+            else ""
+        )
         yield f"{name} got {format_count(own.acknowledged or 0, 'acknowledgement')}{median}."
     if row.duplicated:
-        yield f"The log has {format_count(row.duplicated, 'duplicate')}{_why(row, 'duplicated')}"
+        yield f"The log has {format_count(row.duplicated, 'duplicate')}{_describe_causes(row, 'duplicated')}"
     if row.reordered:
-        yield f"{_were(row.reordered)} stored out of order{_why(row, 'reordered')}"
+        yield f"{_format_count_with_verb(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
 
 
-def _of_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
+def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
     for index, plan in enumerate(experiment.producers):
         streams = (stream for (of, _), stream in ledger.streams.items() if of == index)
         if backlogs := [backlog for stream in streams for backlog in find_backlogs(stream)]:
@@ -187,59 +202,65 @@ def _of_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
             )
 
 
-def _of_reads(row: ExperimentRow, name: str) -> Iterator[str]:
+def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str]:
     figures = row.groups[name]
     yield f"Group {name} processed {format_count(round(figures.records_per_s), 'record')} a second."
     if figures.skipped:
-        yield f"It skipped {format_count(figures.skipped, 'record')}{_why(row, 'skipped', name)}"
+        yield f"It skipped {format_count(figures.skipped, 'record')}{_describe_causes(row, 'skipped', name)}"
     if figures.repeated:
         again = f"It processed {format_count(figures.repeated, 'record')} again"
-        yield f"{again}{_why(row, 'repeated', name)}"
+        yield f"{again}{_describe_causes(row, 'repeated', name)}"
     if figures.dirty:
-        yield f"{_were(figures.dirty, 'processed record')} later lost or aborted."
+        yield f"{_format_count_with_verb(figures.dirty, 'processed record')} later lost or aborted."
     if figures.results_missing is not None:
-        twice = _were(figures.results_duplicated or 0, "result")
-        yield f"{_were(figures.results_missing, 'result')} missing, and {twice} duplicated."
+        twice = _format_count_with_verb(figures.results_duplicated or 0, "result")
+        yield f"{_format_count_with_verb(figures.results_missing, 'result')} missing, and {twice} duplicated."
     if figures.unknown:
         yield f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
 
 
-def _of_delays(
+def _describe_group_delays(
     row: ExperimentRow, name: str, experiment: Experiment, ledger: Ledger
 ) -> Iterator[str]:
     figures = row.groups[name]
-    topics = {each.topic for each in experiment.consumers if each.group == name}
+    topics = {plan.topic for plan in experiment.consumers if plan.group == name}
     if figures.rebalances:
-        revoked = f", in which {_were(figures.revoked or 0, 'partition')} revoked"
+        revoked = (
+            f", in which {_format_count_with_verb(figures.revoked or 0, 'partition')} revoked"
+        )
         rebalances = format_count(figures.rebalances, "rebalance")
         yield f"It went through {rebalances}{revoked if figures.revoked else ''}."
     if figures.stopped_s:
         yield f"Its partitions had no working member for {figures.stopped_s:.1f} s in all."
     if figures.longest_pause_s >= STALL_S:
         partitions = sum(experiment.topics[topic].partitions for topic in topics)
-        yield f"It {_pause(row, ledger.groups[name].stalls, name, partitions)}"
+        yield f"It {_describe_longest_pause(row, ledger.groups[name].stalls, name, partitions)}"
     if figures.caught_up_s:
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
     elif figures.caught_up_s is None and any(p.topic in topics for p in experiment.producers):
         yield f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
 
 
-def _roles(row: ExperimentRow, of: str, from_s: float, to_s: float) -> list[RoleChange]:
+def _role_changes_between(
+    row: ExperimentRow, of: str, from_s: float, to_s: float
+) -> list[RoleChange]:
     """Return the state of a partition at a time, and its changes until another."""
-    changes = [each for each in row.roles if each.of == of]
-    first = max(0, sum(each.at_s <= from_s for each in changes) - 1)
-    return [each for each in changes[first:] if each.at_s <= to_s or each is changes[first]]
+    changes = [change for change in row.roles if change.of == of]
+    first = max(0, sum(change.at_s <= from_s for change in changes) - 1)
+    return [
+        change for change in changes[first:] if change.at_s <= to_s or change is changes[first]
+    ]
 
 
-def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
+def _events_between(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
     """Return the faults and the new leaders of a partition in a time."""
     steps: Story = [
-        (each.at_s, _sentence(each.text))
-        for each in row.faults
-        if each.at_s <= to_s
-        and (each.at_s >= from_s or (each.ended_s is not None and each.ended_s >= from_s))
+        (fault.at_s, _to_sentence(fault.text))
+        for fault in row.faults
+        if fault.at_s <= to_s
+        and (fault.at_s >= from_s or (fault.ended_s is not None and fault.ended_s >= from_s))
     ]
-    changes = _roles(row, of, from_s, to_s)
+    changes = _role_changes_between(row, of, from_s, to_s)
     for old, new in pairwise(changes):
         if new.leader != old.leader:
             text = f"Broker {new.leader} became the leader of {of}."
@@ -247,12 +268,12 @@ def _events(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
     return steps[:_STEPS_MAX]
 
 
-def _sentence(text: str) -> str:
+def _to_sentence(text: str) -> str:
     is_name = not text.startswith(("broker", "the ", "all "))
     return f"{text}." if is_name else f"{text[0].upper()}{text[1:]}."
 
 
-def _story(
+def _build_story(
     row: ExperimentRow,
     kind: Literal["lost", "duplicated", "skipped", "repeated"],
     title: str,
@@ -260,22 +281,27 @@ def _story(
     group: str | None = None,
 ) -> RowStory:
     return RowStory(
-        kind, title, sort_by_time(steps), f"Records were {kind}{_why(row, kind, group)}"
+        kind,
+        title,
+        sort_by_time(steps),
+        f"Records were {kind}{_describe_causes(row, kind, group)}",
     )
 
 
-def _title(experiment: Experiment, key: StreamKey, number: int) -> str:
+def _record_label(experiment: Experiment, key: StreamKey, number: int) -> str:
     if key[0] < 0:
         return f"The record at offset {number} of {key[1]}"
     return f"Record {number} of {experiment.producers[key[0]].name} in {key[1]}"
 
 
-def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Loss) -> RowStory:
+def _lost_record_story(
+    row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Loss
+) -> RowStory:
     of = str(loss.key[1])
     name = experiment.producers[loss.key[0]].name
     planned_s = ledger.streams[loss.key].planned_s(loss.number)
     at_s = planned_s if loss.acked is None else loss.acked.at_s
-    before, *later = _roles(row, of, at_s, math.inf)
+    before, *later = _role_changes_between(row, of, at_s, math.inf)
     steps: Story = [(planned_s, f"{name} was due to send the record.")]
     if loss.acked is not None and loss.acked.offset < 0:
         steps.append((at_s, f"{name} counted it as written, without a response."))
@@ -285,17 +311,19 @@ def _lost(row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Los
         roles = f"broker {before.leader} led, with the ISR {format_list(before.isr)}"
         roles = "there was no leader" if before.leader is None else roles
         steps.append((at_s, f"It was acknowledged at offset {offset}, while {roles}."))
-    elected = (each.at_s for each in later if each.leader not in (None, before.leader))
-    steps += _events(row, of, planned_s - _AROUND_S, next(elected, row.seconds))
+    elected = (change.at_s for change in later if change.leader not in (None, before.leader))
+    steps += _events_between(row, of, planned_s - _AROUND_S, next(elected, row.seconds))
     steps.append((None, f"{of} does not have the record."))
-    title = f"{_title(experiment, loss.key, loss.number)} was lost"
-    return _story(row, "lost", title, steps)
+    title = f"{_record_label(experiment, loss.key, loss.number)} was lost"
+    return _build_story(row, "lost", title, steps)
 
 
-def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> RowStory | None:
-    for place, stored in ledger.stored.items():
+def _duplicate_record_story(
+    row: ExperimentRow, experiment: Experiment, ledger: Ledger
+) -> RowStory | None:
+    for partition, stored in ledger.stored.items():
         copy = stored.second_copy
-        if copy is None or (key := (copy.producer, place)) not in ledger.streams:
+        if copy is None or (key := (copy.producer, partition)) not in ledger.streams:
             continue
         stream = ledger.streams[key]
         name = experiment.producers[copy.producer].name
@@ -304,22 +332,22 @@ def _duplicated(row: ExperimentRow, experiment: Experiment, ledger: Ledger) -> R
         acks = (run.at_s for run in stream.samples if 0 <= copy.number - run.first < run.count)
         if (acked_s := next(acks, None)) is not None:
             steps.append((acked_s, f"{name} got the acknowledgement."))
-        steps += _events(
-            row, str(place), planned_s - _AROUND_S, acked_s or planned_s + _AROUND_S
+        steps += _events_between(
+            row, str(partition), planned_s - _AROUND_S, acked_s or planned_s + _AROUND_S
         )
         first = "earlier" if copy.first_offset is None else f"at offset {copy.first_offset}"
         steps.append(
-            (None, f"{place} has the record {first}, and again at offset {copy.offset}.")
+            (None, f"{partition} has the record {first}, and again at offset {copy.offset}.")
         )
-        title = f"{_title(experiment, key, copy.number)} was stored twice"
-        return _story(row, "duplicated", title, steps)
+        title = f"{_record_label(experiment, key, copy.number)} was stored twice"
+        return _build_story(row, "duplicated", title, steps)
     return None
 
 
-def _of_group(
+def _skip_or_repeat_story(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger, states: RecordStates
 ) -> RowStory | None:
-    def due(key: StreamKey, number: int) -> tuple[float, Story]:
+    def planned_send_step(key: StreamKey, number: int) -> tuple[float, Story]:
         if key not in ledger.streams:
             return 0.0, []
         planned_s = ledger.streams[key].planned_s(number)
@@ -328,22 +356,22 @@ def _of_group(
     for group, account in ledger.groups.items():
         for key, own in states.reads[group].items() if row.groups[group].skipped else ():
             if (first := next(iter(own["skipped"]), None)) is not None:
-                from_s, steps = due(key, first.start)
-                steps += _events(row, str(key[1]), from_s - _AROUND_S, from_s + 10)
+                from_s, steps = planned_send_step(key, first.start)
+                steps += _events_between(row, str(key[1]), from_s - _AROUND_S, from_s + 10)
                 steps.append((None, f"{group} is past the record's offset in {key[1]}."))
-                title = f"{_title(experiment, key, first.start)} was skipped by {group}"
-                return _story(row, "skipped", title, steps, group)
+                title = f"{_record_label(experiment, key, first.start)} was skipped by {group}"
+                return _build_story(row, "skipped", title, steps, group)
         if account.first_repeat is not None:
             key, number, at_s, member = account.first_repeat
-            from_s, steps = due(key, number)
-            steps += _events(row, str(key[1]), from_s, at_s)
+            from_s, steps = planned_send_step(key, number)
+            steps += _events_between(row, str(key[1]), from_s, at_s)
             steps.append((at_s, f"{member} processed the record a second time."))
-            title = f"{_title(experiment, key, number)} was processed twice by {group}"
-            return _story(row, "repeated", title, steps, group)
+            title = f"{_record_label(experiment, key, number)} was processed twice by {group}"
+            return _build_story(row, "repeated", title, steps, group)
     return None
 
 
-def conditions_of(
+def describe_implicit_settings(
     experiment: Experiment, broker: Mapping[str, str], topics: Mapping[str, Mapping[str, str]]
 ) -> Iterator[str]:
     """Yield the settings that the file does not show, given the configs of a broker and the topics."""
@@ -371,11 +399,11 @@ def conditions_of(
             yield f"{name} has flush.messages, but a flush takes no time here, unlike on a disk."
 
 
-def limits_of(
+def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient]
 ) -> Iterator[str]:
     """Yield what the run could not see, and the producers that could not keep their schedule."""
-    if any(each.command for each in experiment.producers):
+    if any(plan.command for plan in experiment.producers):
         fix = "minikafka check finds the records that a program loses"
         yield f"A command reports no acknowledgements, so none counts as lost; {fix}."
     for doubt in dict.fromkeys(log.doubt for log in ledger.stored.values() if log.doubt):
@@ -413,7 +441,7 @@ def unused_keys(experiment: Experiment) -> Iterator[str]:
             yield f"{producer.name} has a value, so its record_bytes had no effect."
 
 
-def overload_of(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str]:
+def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str]:
     """Yield the signs that the brokers or the machine were the limit.
 
     Args:
@@ -426,8 +454,8 @@ def overload_of(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str
     elif late_s > STALLED_PART_MAX * row.seconds:
         stalled = f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s"
         yield f"The machine was the limit of this run: {stalled}. {fix}"
-    first_s = min((each.at_s for each in row.faults), default=row.seconds)
-    if early := [each for each in row.roles if 0 < each.at_s < first_s]:
+    first_s = min((fault.at_s for fault in row.faults), default=row.seconds)
+    if early := [change for change in row.roles if 0 < change.at_s < first_s]:
         what = (
             "controller" if early[0].of == "controller" else f"leader or ISR of {early[0].of}"
         )

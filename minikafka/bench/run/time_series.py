@@ -26,14 +26,14 @@ def weighted_latencies(
 
     Records whose latencies differ by less than `ACCURACY` share an item.
     """
-    found = []
+    latencies = []
     number = numbers.start
     while number < numbers.stop:
         latency_s = at_s - planned_s(number)
         count = min(max(1, int(latency_s * ACCURACY / interval_s)), numbers.stop - number)
-        found.append((max(latency_s * 1000, _LEAST_MS), count))
+        latencies.append((max(latency_s * 1000, _LEAST_MS), count))
         number += count
-    return found
+    return latencies
 
 
 class LatencyHistogram:
@@ -61,8 +61,12 @@ class LatencyHistogram:
         """Return the percentiles."""
         if self._max_ms is None:
             return Latency()
-        found = (self._sketch.get_quantile_value(part) or 0.0 for part in (0.5, 0.99, 0.999))
-        return Latency(*(round(min(each, self._max_ms), 2) for each in (*found, self._max_ms)))
+        percentiles = (
+            self._sketch.get_quantile_value(part) or 0.0 for part in (0.5, 0.99, 0.999)
+        )
+        return Latency(
+            *(round(min(value, self._max_ms), 2) for value in (*percentiles, self._max_ms))
+        )
 
 
 @dataclass(slots=True)
@@ -87,27 +91,29 @@ class TimeSeries:
         self._step_s = 0.1
         self._steps: list[_Step] = []
 
-    def written(self, at_s: float, count: int, latencies: Sequence[tuple[float, int]]) -> None:
+    def record_written(
+        self, at_s: float, count: int, latencies: Sequence[tuple[float, int]]
+    ) -> None:
         """Count acknowledged records."""
-        step = self._at(at_s)
+        step = self._step_at(at_s)
         step.written += count
         if latencies:
             step.latencies.add(latencies)
 
-    def processed(self, at_s: float, group: str, count: int) -> None:
+    def record_processed(self, at_s: float, group: str, count: int) -> None:
         """Count processed records."""
-        self._at(at_s).processed[group] += count
+        self._step_at(at_s).processed[group] += count
 
-    def lag(self, at_s: float, group: str, lag: int) -> None:
+    def record_lag(self, at_s: float, group: str, lag: int) -> None:
         """Store the lag of a group; a step shows its greatest one."""
-        step = self._at(at_s)
+        step = self._step_at(at_s)
         step.lag[group] = max(lag, step.lag.get(group, 0))
 
-    def series(
+    def to_series(
         self, end_s: float, groups: Sequence[str], roles: Sequence[RoleChange]
     ) -> Series:
         """Return all whole steps up to a time, or up to the last record."""
-        self._at(end_s)
+        self._step_at(end_s)
         steps = self._steps
         step_s = self._step_s
         used = (index for index, step in enumerate(steps) if step.written or step.processed)
@@ -116,14 +122,14 @@ class TimeSeries:
         return Series(
             step_s,
             [round(step.written / step_s, 1) for step in steps],
-            [each.p50 for each in latencies],
-            [each.p99 for each in latencies],
+            [latency.p50 for latency in latencies],
+            [latency.p99 for latency in latencies],
             {name: [round(s.processed[name] / step_s, 1) for s in steps] for name in groups},
             {name: [step.lag.get(name) for step in steps] for name in groups},
             _smallest_isrs(roles, step_s, len(steps)),
         )
 
-    def _at(self, at_s: float) -> _Step:
+    def _step_at(self, at_s: float) -> _Step:
         while (index := int(max(0.0, at_s) / self._step_s)) >= STEPS_MAX:
             steps = self._steps + [_Step()] * (len(self._steps) % 2)
             self._steps = [a.merge(b) for a, b in zip(steps[::2], steps[1::2], strict=True)]
@@ -134,14 +140,14 @@ class TimeSeries:
 
 
 def _smallest_isrs(roles: Sequence[RoleChange], step_s: float, count: int) -> list[int | None]:
-    changes = [each for each in reversed(roles) if each.of != "controller"]
+    changes = [change for change in reversed(roles) if change.of != "controller"]
     sizes: dict[str, int] = {}
-    found = []
+    smallest = []
     for index in range(count):
         seen = [min(sizes.values())] if sizes else []
         while changes and changes[-1].at_s < (index + 1) * step_s:
             change = changes.pop()
             sizes[change.of] = len(change.isr)
             seen.append(len(change.isr))
-        found.append(min(seen, default=None))
-    return found
+        smallest.append(min(seen, default=None))
+    return smallest

@@ -51,23 +51,23 @@ class UndoLog:
         self._preferred: dict[TopicPartition, tuple[int, ...]] = {}
         self._servers = shlex.quote(cluster.servers)
 
-    async def arrive(self) -> None:
+    async def capture_initial_state(self) -> None:
         """Refuse topics and groups that are in use, and remember the cluster's layout."""
         if not self._cluster.is_kept:
             return
         watch = self._watch
-        groups = [each.group for each in self._experiment.consumers]
+        groups = [plan.group for plan in self._experiment.consumers]
         states = {group: await admin.group_state(watch, group) for group in groups}
         for group, state in states.items():
             if state not in ("Empty", "Dead"):
                 fix = "give the group of the experiment another id, or stop these members"
                 raise ExperimentFailed(f"the group {group} has members on the cluster: {fix}")
-        for place, now in (await admin.all_partitions(watch)).items():
-            if place.topic in self._experiment.topics:
-                raise admin.topic_exists(place.topic)
-            self._replicas[place] = now.replicas
+        for partition, now in (await admin.all_partitions(watch)).items():
+            if partition.topic in self._experiment.topics:
+                raise admin.topic_exists_error(partition.topic)
+            self._replicas[partition] = now.replicas
             if now.leader == now.replicas[0]:
-                self._preferred[place] = now.replicas
+                self._preferred[partition] = now.replicas
         for group in (group for group, state in states.items() if state == "Dead"):
             tool = f"kafka-consumer-groups.sh --bootstrap-server {self._servers} --delete"
             text = (
@@ -75,52 +75,55 @@ class UndoLog:
             )
             self._add(("group", group), _DATA, text, partial(admin.delete_group, watch, group))
 
-    def will_create(self, topic: str) -> None:
+    def plan_topic_deletion(self, topic: str) -> None:
         """Plan the deletion of a topic."""
         tool = f"minikafka topics delete {shlex.quote(topic)} -b {self._servers}"
         text = f"The topic {topic} may still exist. Run: {tool}"
         self._add(topic, _DATA, text, partial(admin.delete_topic, self._watch, topic))
 
-    def will_break(self, key: object, fault: Fault, repair: Fault) -> None:
+    def plan_fault_repair(self, key: object, fault: Fault, repair: Fault) -> None:
         """Plan the repair of a fault, and the return of the leaders that it may displace."""
         if not self._cluster.is_kept:
             return
         command = command_for(self._experiment.cluster, repair)
         text = f"This fault may still last: {fault}. Run: {command}"
-        self._add(key, _FAULT, text, partial(self._cluster.cause, repair))
+        self._add(key, _FAULT, text, partial(self._cluster.apply_fault, repair))
         tool = f"kafka-leader-election.sh --bootstrap-server {self._servers} --all-topic-partitions"
         text = f"Other topics may have other leaders. Run: {tool} --election-type preferred"
         self._add("leaders?", _LAYOUT + 1, text, self._restore_leaders)
 
-    def will_move(self, place: TopicPartition) -> None:
+    def plan_replica_restore(self, partition: TopicPartition) -> None:
         """Plan the return of a partition that other applications share."""
 
         async def restore() -> None:
-            await admin.reassign(self._watch, place, replicas)
-            await admin.elect_preferred(self._watch, {place: replicas})
+            await admin.reassign(self._watch, partition, replicas)
+            await admin.elect_preferred(self._watch, {partition: replicas})
 
-        if replicas := self._replicas.get(place, ()):
+        if replicas := self._replicas.get(partition, ()):
             fix = "Restore them with kafka-reassign-partitions.sh."
             self._add(
-                place, _LAYOUT, f"The replicas of {place} were {list(replicas)}. {fix}", restore
+                partition,
+                _LAYOUT,
+                f"The replicas of {partition} were {list(replicas)}. {fix}",
+                restore,
             )
 
-    def undone(self, key: object) -> None:
+    def mark_undone(self, key: object) -> None:
         """Withdraw a change: a fault by its key, or a topic by its name."""
         if self._open.pop(key, None) is not None:
-            self._publish()
+            self._announce_open_changes()
 
-    async def leave(self) -> None:
+    async def undo_all(self) -> None:
         """Undo all open changes, the latest one of a stage first. A failure stops no other."""
         is_broken = False
         latest_first = list(self._open.items())[::-1]
-        for key, change in sorted(latest_first, key=lambda each: each[1].stage):
+        for key, change in sorted(latest_first, key=lambda item: item[1].stage):
             if change.stage > _FAULT and not is_broken:
                 self._watch.struck.clear()
             try:
                 if change.stage < _LAYOUT or not is_broken:
                     await change.undo()
-                    self.undone(key)
+                    self.mark_undone(key)
             except (ExperimentFailed, OSError) as error:
                 is_broken |= change.stage == _FAULT
                 self._add(
@@ -137,9 +140,9 @@ class UndoLog:
     ) -> None:
         if self._cluster.is_kept:
             self._open[key] = _Change(stage, text, undo)
-            self._publish()
+            self._announce_open_changes()
 
-    def _publish(self) -> None:
+    def _announce_open_changes(self) -> None:
         self._announce(
-            [each.text for each in sorted(self._open.values(), key=lambda c: c.stage)]
+            [change.text for change in sorted(self._open.values(), key=lambda c: c.stage)]
         )

@@ -17,7 +17,7 @@ def events_of(monkeypatch, *, send_s=0.0, block_s=0.0):
     class Sender(senders.RecordSender):
         async def send(self, partition, number, key, value):
             await asyncio.sleep(send_s + block_s * (number == 100))
-            self._settle(partition, number, number, None)
+            self._on_delivery(partition, number, number, None)
 
         async def wait(self, seconds=0.0):
             await asyncio.sleep(seconds)

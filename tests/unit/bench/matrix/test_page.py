@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.bench.matrix.all_tables import all_cells
-from minikafka.bench.matrix.page import grid, page
+from minikafka.bench.matrix.page import render_page, results_grid
 from minikafka.bench.matrix.results import CellResult, results_from_text, results_text
 
 
@@ -18,12 +18,12 @@ def results() -> list[CellResult]:
 
 def test_page_is_the_same_from_stored_results() -> None:
     """Stored results give the same page, so `make docs` need not run the matrix."""
-    assert page(results_from_text(results_text(results()))) == page(results())
+    assert render_page(results_from_text(results_text(results()))) == render_page(results())
 
 
 def test_page_explains_each_fault_and_each_loss() -> None:
     """Each fault has its description, and each cell with a loss has its reason beside its fault."""
-    lines = page(results()).splitlines()
+    lines = render_page(results()).splitlines()
     losses = [result.cell for result in results() if "L" in result.first_seeds]
     assert losses
     for cell in losses:
@@ -41,12 +41,12 @@ def test_page_explains_each_fault_and_each_loss() -> None:
 
 def test_grid_has_a_line_for_each_row() -> None:
     """Cells that did not run are empty."""
-    columns, rows = grid(results()[:2])
+    columns, rows = results_grid(results()[:2])
     assert columns == ["settings", "leader killed", "leader power loss"]
     assert rows == [["acks=0, min.insync.replicas=1", "L₀", "L₀"]]
 
 
 def test_page_groups_losses_with_the_same_reason_by_their_common_settings() -> None:
-    text = page(results())
+    text = render_page(results())
     assert "| `batch-refused` | `acks=0` | Without a response" in text
     assert "| `leader-killed`, `leader-power-loss`, `leader-restarted` | `acks=0` | " in text

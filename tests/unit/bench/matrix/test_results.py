@@ -10,9 +10,9 @@ import pytest
 from minikafka.bench.matrix.all_tables import chosen_cells
 from minikafka.bench.matrix.results import (
     CellResult,
+    describe_run,
     letters_with_seeds,
-    run_text,
-    sentence,
+    summarize_cell,
 )
 from minikafka.sim.runner.job import Report
 
@@ -55,7 +55,7 @@ def test_cell_shows_the_first_seed_of_each_outcome() -> None:
 
 
 def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
-    assert sentence(result("acks=1", "leader-killed", ["L", "LR"])) == (
+    assert summarize_cell(result("acks=1", "leader-killed", ["L", "LR"])) == (
         "acks=1, min.insync.replicas=1. The leader's process is killed: records are lost "
         "(in 2 of 2 runs) and records are reordered (in 1 of 2 runs)."
     )
@@ -64,7 +64,7 @@ def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
 def test_run_report_lists_the_events_the_result_and_the_reason() -> None:
     [cell, *_] = chosen_cells(["acks=1"], ["leader-killed"])
     outcome = {"story": [(0.5, "it is killed"), (1.25, "it is gone")], "counts": {"L": 2}}
-    assert run_text(cell, outcome) == [
+    assert describe_run(cell, outcome) == [
         "acks=1, min.insync.replicas=1. The leader's process is killed.",
         "   0.500 s  it is killed",
         "   1.250 s  it is gone",

@@ -71,11 +71,11 @@ def test_records_that_retention_deleted_unread_are_unknown():
     """A record is lost only if the run has read the offset at which it was acknowledged."""
     account = ledger()
     for number in range(8):
-        account.acked(0, AckedRun(0, number, 1, 1.0, number))
+        account.record_acks(0, AckedRun(0, number, 1, 1.0, number))
     log = account.stored[PLACE]
     log.add(stored_at([0, 1]))
     log.position = 2
-    log.jump(5)
+    log.skip_to_offset(5)
     log.add(stored_at([5, 7], 5))
     writes, _ = states_of(account, 0.08)
     assert writes == {"kept": [0, 1, 5, 7], "lost": [6], "unknown": [2, 3, 4]}
@@ -84,7 +84,7 @@ def test_records_that_retention_deleted_unread_are_unknown():
 def test_record_missing_from_a_lagging_log_is_unknown_instead_of_lost():
     """It may lie above the high watermark."""
     account = ledger()
-    account.acked(0, AckedRun(0, 0, 3, 1.0, 0))
+    account.record_acks(0, AckedRun(0, 0, 3, 1.0, 0))
     account.stored[PLACE].add(stored_at([0]))
     account.stored[PLACE].doubt = "the followers are behind"
     assert states_of(account, 0.03) == [
@@ -97,8 +97,8 @@ def test_latency_counts_from_the_planned_time():
     """A stall of 2 s delays 200 of 300 records, although they are sent together after it."""
     account = ledger()
     for number in range(100):
-        account.acked(0, AckedRun(0, number, 1, number / 100 + 0.001, number))
-    account.acked(0, AckedRun(0, 100, 200, 3.0, 100))
+        account.record_acks(0, AckedRun(0, number, 1, number / 100 + 0.001, number))
+    account.record_acks(0, AckedRun(0, 100, 200, 3.0, 100))
     latency = account.latencies[0, "before"].latency()
     assert (account.stalls.longest_s, latency.max) == (2.0, 2000)
     assert 490 <= latency.p50 <= 520
@@ -107,8 +107,8 @@ def test_latency_counts_from_the_planned_time():
 def test_time_between_two_planned_records_is_no_pause():
     """A pause begins when a record is due."""
     account = ledger(rate=0.1)
-    account.acked(0, AckedRun(0, 0, 1, 0.25, 0))
-    account.acked(0, AckedRun(0, 1, 1, 10.25, 1))
+    account.record_acks(0, AckedRun(0, 0, 1, 0.25, 0))
+    account.record_acks(0, AckedRun(0, 1, 1, 10.25, 1))
     account.close_stalls(15.0)
     assert account.stalls.longest_s == 0.25
     account.close_stalls(25.0)
@@ -119,12 +119,12 @@ def test_each_planned_record_has_one_state_for_the_producer_and_one_for_the_grou
     """Records that the group has not reached are pending, not skipped."""
     account = ledger()
     account.sent[0].add(0, 8)
-    account.acked(0, AckedRun(0, 0, 6, 1.0, 0))
+    account.record_acks(0, AckedRun(0, 0, 6, 1.0, 0))
     account.stored[PLACE].add(stored_at([0, 1, 2, 3, 4, 6]))
     account.groups["billing"].ahead[PLACE] = {0: NumberRanges([range(6, 7)])}
     for first, count in ((0, 2), (1, 2), (4, 1)):
         run = ProcessedRun(0, 0, first, count, 1.0, first + count, first)
-        account.processed(CONSUMER, "billing-1", run)
+        account.record_processed(CONSUMER, "billing-1", run)
     assert account.groups["billing"].repeats == [1]
     assert states_of(account, 0.09) == [
         {
@@ -142,8 +142,8 @@ def test_each_planned_record_has_one_state_for_the_producer_and_one_for_the_grou
 def test_ledger_memory_stays_bounded_in_an_hour_long_run():
     account = ledger(rate=10.0)
     for number in range(36_000):
-        account.acked(0, AckedRun(0, number, 1, number / 10 + 0.01, number))
-    stream, series = account.streams[0, PLACE], account.series.series(3_600, [], [])
+        account.record_acks(0, AckedRun(0, number, 1, number / 10 + 0.01, number))
+    stream, series = account.streams[0, PLACE], account.series.to_series(3_600, [], [])
     assert list(stream.acked) == [range(36_000)]
     assert len(stream.samples) <= SAMPLES_MAX
     assert len(series.acknowledged) <= STEPS_MAX
@@ -153,9 +153,9 @@ def test_ledger_memory_stays_bounded_in_an_hour_long_run():
 def test_pause_of_a_command_counts_from_the_first_record_that_waits():
     """Later records do not shorten it, and a time without records is no pause."""
     account = ledger()
-    account.ended_at(PLACE, 1, 1.0)
-    account.committed("billing", PLACE, 1, 1.5)
+    account.record_end_offset(PLACE, 1, 1.0)
+    account.record_commit("billing", PLACE, 1, 1.5)
     for second in range(50, 80):
-        account.ended_at(PLACE, second, float(second))
-    account.committed("billing", PLACE, 79, 80.0)
+        account.record_end_offset(PLACE, second, float(second))
+    account.record_commit("billing", PLACE, 79, 80.0)
     assert account.groups["billing"].stalls.longest_s == 30.0
