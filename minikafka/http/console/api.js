@@ -29,7 +29,7 @@ function headers(more = {}) {
   return token === null ? more : { ...more, Authorization: `Bearer ${token}` };
 }
 
-async function refusal(response) {
+async function parseError(response) {
   try {
     const { error } = await response.json();
     return new Refused(response.status, error.name, error.message);
@@ -38,7 +38,7 @@ async function refusal(response) {
   }
 }
 
-async function ask(method, path, body, signal) {
+async function request(method, path, body, signal) {
   const options = { method, headers: headers(), signal, cache: "no-store", redirect: "error" };
   if (body !== undefined) {
     options.headers = headers({ "Content-Type": "application/json" });
@@ -51,23 +51,23 @@ async function ask(method, path, body, signal) {
     if (error.name === "AbortError") throw error;
     throw new Refused(0, "NOT CONNECTED", "the server does not respond; is minikafka still running?");
   }
-  if (!response.ok) throw await refusal(response);
+  if (!response.ok) throw await parseError(response);
   return response;
 }
 
 /** Return the response to a GET. */
 export async function get(path, signal) {
-  return (await ask("GET", path, undefined, signal)).json();
+  return (await request("GET", path, undefined, signal)).json();
 }
 
 /** Return the response to a POST. */
 export async function post(path, body, signal) {
-  return (await ask("POST", path, body, signal)).json();
+  return (await request("POST", path, body, signal)).json();
 }
 
 /** Return the response to a DELETE. */
 export async function remove(path) {
-  return (await ask("DELETE", path)).json();
+  return (await request("DELETE", path)).json();
 }
 
 /** Return the path of a topic, followed by `rest`. */
@@ -77,7 +77,7 @@ export function topicPath(topic, rest = "") {
 
 /** Yield lists of events, [kind, data] each, as they arrive; those before hello are past. */
 export async function* events(signal) {
-  const response = await ask("GET", "v1/events?offsets=true&past=true", undefined, signal);
+  const response = await request("GET", "v1/events?offsets=true&past=true", undefined, signal);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {

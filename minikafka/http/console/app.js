@@ -1,9 +1,9 @@
 // Start of the console: events update the model, and the page shows the model.
 
 import * as api from "./api.js";
-import { askAboutBrokers, drawBrokers, startLinks } from "./brokers.js";
+import { loadBrokers, drawBrokers, startLinks } from "./brokers.js";
 import { addPartitions, askForToken, deleteTopic, emptyTopic, startDialogs } from "./dialogs.js";
-import { byId, count, h, keyed, rate, setAttribute, setText } from "./dom.js";
+import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
 import { ClusterHistory } from "./history.js";
 import { Model } from "./model.js";
@@ -91,7 +91,7 @@ function drawCounts() {
     ["Leaderless", partitions("leaderless"), now.leaderless > 0 ? "bad" : "plain", "medium"],
     ["Records", rate(model.rate()) || "0/s", "plain", "wide"],
   ];
-  keyed(byId("counts"), all.map((each) => [each[0], each]), ([name, , , when]) =>
+  syncChildren(byId("counts"), all.map((entry) => [entry[0], entry]), ([name, , , when]) =>
     h("div", { class: when }, h("dt", {}, name), h("dd")), (element, [, value, tone]) => {
     setText(element.lastElementChild, value);
     setAttribute(element.lastElementChild, "data-tone", tone);
@@ -100,23 +100,23 @@ function drawCounts() {
 
 // --- the feed --------------------------------------------------------------------------------
 
-function live(text, tone) {
+function showStatus(text, tone) {
   setText(byId("live"), text);
   setAttribute(byId("live"), "data-tone", tone);
 }
 
 /** Apply events in slices, so that typing and scrolling stay responsive. */
-async function takeIn(piece) {
+async function applyEvents(piece) {
   clusterHistory.add(piece);
   for (const [kind, data] of piece) {
     model.apply(kind, data);
-    if (performance.now() - slice > SLICE_MS) await breathe();
+    if (performance.now() - slice > SLICE_MS) await yieldToBrowser();
   }
   timeline.add(piece);
   paintSoon();
 }
 
-async function breathe() {
+async function yieldToBrowser() {
   paintSoon();
   await new Promise((resolve) => { setTimeout(resolve); });
   slice = performance.now();
@@ -142,15 +142,15 @@ async function listen() {
           if (!greeted) clusterHistory.add(past);
           timeline.restart(past);
           tries = 0;
-          live("live", "good");
-          askAboutBrokers().then(() => drawBrokers(model), () => {});
+          showStatus("live", "good");
+          loadBrokers().then(() => drawBrokers(model), () => {});
         }
-        await takeIn(piece);
+        await applyEvents(piece);
         greeted = connected = true;
       }
     } catch (error) {
       if (error.status === 401) {
-        live("needs a token", "bad");
+        showStatus("needs a token", "bad");
         await askForToken();
         tries = -1;
         continue;
@@ -160,7 +160,7 @@ async function listen() {
       clearTimeout(silence);
       connected = false;
     }
-    live("disconnected; reconnecting", "bad");
+    showStatus("disconnected; reconnecting", "bad");
     const wait = RETRY_MS[Math.min(tries, RETRY_MS.length - 1)];
     await new Promise((resolve) => { setTimeout(resolve, wait); });
   }
@@ -181,12 +181,12 @@ function route() {
   for (const link of document.querySelectorAll(".views a")) {
     setAttribute(link, "aria-current", link.hash === `#${view}` ? "page" : null);
   }
-  if (view === "records" && topic !== undefined) records.open(decoded(topic), partition, decoded(text));
-  if (view === "configs" && topic !== undefined) asking.configs.open(decoded(topic));
+  if (view === "records" && topic !== undefined) records.open(decodeUrlPart(topic), partition, decodeUrlPart(text));
+  if (view === "configs" && topic !== undefined) asking.configs.open(decodeUrlPart(topic));
   paintSoon();
 }
 
-function decoded(text) {
+function decodeUrlPart(text) {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -238,7 +238,7 @@ addEventListener("hashchange", route);
 matchMedia(NARROW).addEventListener("change", route);
 addEventListener("keydown", onKey);
 setInterval(() => {
-  if (model.settle() || ((view in asking || view === "history") && !document.hidden)) paintSoon();
+  if (model.resetIdleRates() || ((view in asking || view === "history") && !document.hidden)) paintSoon();
 }, TICK_MS);
 route();
 listen();

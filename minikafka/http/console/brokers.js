@@ -1,8 +1,8 @@
 // The brokers with their states and buttons, and the links between them.
 
 import * as api from "./api.js";
-import { sure } from "./dialogs.js";
-import { byId, counted, flash, h, keyed, pill, setAttribute, setText } from "./dom.js";
+import { askToConfirm } from "./dialogs.js";
+import { byId, formatCount, flash, h, syncChildren, pill, setAttribute, setText } from "./dom.js";
 import { makeMenu } from "./menu.js";
 import { attempt } from "./notices.js";
 
@@ -11,15 +11,15 @@ const addresses = new Map();
 let faults = [];
 
 /** Fetch the addresses of the brokers and their faults, which events do not have. */
-export async function askAboutBrokers() {
+export async function loadBrokers() {
   ({ faults } = await api.get("v1/broker-faults"));
-  for (const each of (await api.get("v1/brokers")).brokers) {
-    if (each.host !== null) addresses.set(each.id, `${each.host}:${each.port}`);
+  for (const broker of (await api.get("v1/brokers")).brokers) {
+    if (broker.host !== null) addresses.set(broker.id, `${broker.host}:${broker.port}`);
   }
 }
 
 /** Return the state of a broker, and its colour. */
-export function condition(broker) {
+export function brokerStatus(broker) {
   if (broker === undefined || broker.state === "down") return ["down", "bad"];
   if (broker.state === "paused") return ["paused", "warn"];
   if (broker.fenced === true) return ["fenced", "warn"];
@@ -30,9 +30,9 @@ export function condition(broker) {
 /** Draw all brokers. */
 export function drawBrokers(model) {
   const leads = new Map();
-  for (const each of model.partitions()) leads.set(each.leader, (leads.get(each.leader) ?? 0) + 1);
+  for (const partition of model.partitions()) leads.set(partition.leader, (leads.get(partition.leader) ?? 0) + 1);
   const items = model.brokerIds().map((id) => [id, id]);
-  keyed(byId("brokers"), items, makeBroker, (card, id) => {
+  syncChildren(byId("brokers"), items, makeBroker, (card, id) => {
     fillBroker(card, model, id, leads.get(id) ?? 0);
   });
   drawCuts(model);
@@ -60,25 +60,25 @@ function makeBroker(id) {
 function fillBroker(card, model, id, leads) {
   const broker = model.brokers.get(id);
   const { parts } = card;
-  const [word, tone] = condition(broker);
+  const [word, tone] = brokerStatus(broker);
   setAttribute(card, "data-tone", tone);
   setAttribute(card, "data-state", broker.state);
   if (setText(parts.state, word) && card.isConnected) flash(card);
   setAttribute(parts.state, "data-tone", tone);
   parts.controller.hidden = model.controller !== id;
-  setText(parts.leads, `leads ${counted(leads, "partition")}`);
+  setText(parts.leads, `leads ${formatCount(leads, "partition")}`);
   setText(parts.address, addresses.get(id) ?? "");
-  const acts = faults.filter((each) => each.states.includes(broker.state)).map((each) => [each.route, each]);
+  const acts = faults.filter((fault) => fault.states.includes(broker.state)).map((fault) => [fault.route, fault]);
   const common = acts.filter(([route]) => COMMON_FAULTS.includes(route));
-  keyed(parts.acts, common, (act) => makeAct(id, act), () => {});
-  keyed(parts.menu, acts.filter((act) => !common.includes(act)), (act) => makeAct(id, act), () => {});
+  syncChildren(parts.acts, common, (act) => makeFaultButton(id, act), () => {});
+  syncChildren(parts.menu, acts.filter((act) => !common.includes(act)), (act) => makeFaultButton(id, act), () => {});
 }
 
-function makeAct(id, { label, route, summary, erases }) {
+function makeFaultButton(id, { label, route, summary, erases }) {
   const button = h("button", {
     type: "button", title: summary, "data-act": route, "aria-label": `${label} broker ${id}`,
     click: async () => {
-      if (erases && !(await sure(`Broker ${id}`, summary, label))) return;
+      if (erases && !(await askToConfirm(`Broker ${id}`, summary, label))) return;
       attempt(button, `Broker ${id}: ${label}`, () => api.post(`v1/brokers/${id}/${route}`));
     },
   }, label);
@@ -97,7 +97,7 @@ function drawCuts(model) {
   const most = 8;
   const items = shown.slice(0, most);
   if (shown.length > most) items.push(["more", `and ${shown.length - most} more`]);
-  keyed(byId("cuts"), items, () => pill("", "bad"), setText);
+  syncChildren(byId("cuts"), items, () => pill("", "bad"), setText);
   byId("heal").disabled = shown.length === 0;
 }
 
@@ -119,19 +119,19 @@ export function startLinks(model) {
     dialog.showModal();
   });
   const check = () => {
-    const [a, b] = sides.map(chosen);
-    const sound = a.length > 0 && b.length > 0 && !a.some((each) => b.includes(each));
+    const [a, b] = sides.map(checkedBrokers);
+    const sound = a.length > 0 && b.length > 0 && !a.some((id) => b.includes(id));
     dialog.querySelector("[type=submit]").disabled = !sound;
   };
   dialog.addEventListener("change", check);
   dialog.querySelector("form").addEventListener("submit", () => {
-    const [a, b] = sides.map(chosen);
+    const [a, b] = sides.map(checkedBrokers);
     const body = { a, b, oneway: byId("oneway").checked };
     attempt(byId("cut"), "Links cut", () => api.post("v1/network/partition", body), true);
   });
 }
 
-function chosen(side) {
+function checkedBrokers(side) {
   const boxes = byId(`side-${side}`).querySelectorAll("input:checked");
   return [...boxes].map((box) => Number(box.value));
 }

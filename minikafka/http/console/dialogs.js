@@ -2,7 +2,7 @@
 
 import * as api from "./api.js";
 import { byId, setText } from "./dom.js";
-import { attempt, inWords } from "./notices.js";
+import { attempt, errorText } from "./notices.js";
 
 /** Add the listeners of the dialogs. */
 export function startDialogs() {
@@ -36,7 +36,7 @@ async function createTopic(dialog, button) {
     dialog.close();
     byId("new-name").value = "";
   } catch (error) {
-    setText(byId("new-refused"), inWords(error));
+    setText(byId("new-refused"), errorText(error));
   } finally {
     button.disabled = false;
   }
@@ -45,14 +45,14 @@ async function createTopic(dialog, button) {
 /** Delete a topic after a confirmation. */
 export async function deleteTopic(topic, button) {
   const about = "This deletes all its records.";
-  if (!(await sure(`Delete ${topic}?`, about, "Delete"))) return;
+  if (!(await askToConfirm(`Delete ${topic}?`, about, "Delete"))) return;
   await attempt(button, `Topic ${topic} deleted`, () => api.remove(api.topicPath(topic)), true);
 }
 
 /** Delete the records of a topic after a confirmation. */
 export async function emptyTopic(topic, button) {
   const about = "This deletes all its records. The topic and its configs stay.";
-  if (!(await sure(`Empty ${topic}?`, about, "Empty"))) return;
+  if (!(await askToConfirm(`Empty ${topic}?`, about, "Empty"))) return;
   await attempt(button, `Empty topic ${topic}`, () => api.remove(api.topicPath(topic, "/records")));
 }
 
@@ -61,26 +61,26 @@ export async function addPartitions(topic, present, button) {
   const field = byId("grow-total");
   setText(byId("grow-title"), `Add partitions to ${topic}`);
   field.min = field.value = present + 1;
-  if (!(await confirmed(byId("grow-dialog")))) return;
+  if (!(await awaitDialog(byId("grow-dialog")))) return;
   const body = { partitions: Number(field.value) };
   await attempt(button, `Add partitions to ${topic}`, () => api.post(api.topicPath(topic, "/partitions"), body));
 }
 
 /** Delete a group after a confirmation. */
 export async function deleteGroup(group, button) {
-  if (!(await sure(`Delete ${group}?`, "This deletes the group's committed offsets.", "Delete"))) return;
+  if (!(await askToConfirm(`Delete ${group}?`, "This deletes the group's committed offsets.", "Delete"))) return;
   await attempt(button, `Delete group ${group}`, () => api.post("v1/groups/delete", { group }));
 }
 
 /** Ask for a confirmation; return true if the user gives it. */
-export function sure(title, about, yes) {
+export function askToConfirm(title, about, yes) {
   setText(byId("sure-title"), title);
   setText(byId("sure-about"), about);
   setText(byId("sure-yes"), yes);
-  return confirmed(byId("sure-dialog"));
+  return awaitDialog(byId("sure-dialog"));
 }
 
-function confirmed(dialog) {
+function awaitDialog(dialog) {
   dialog.returnValue = "";
   dialog.showModal();
   return new Promise((resolve) => {

@@ -10,14 +10,14 @@ const DAY = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short" }); // 2030-12
 
 /** Return the element with this id. */
 export function byId(id) {
-  const found = document.getElementById(id);
-  if (found === null) throw new Error(`the page has no #${id}`);
-  return found;
+  const element = document.getElementById(id);
+  if (element === null) throw new Error(`the page has no #${id}`);
+  return element;
 }
 
 /** Escape control characters, and those that change the direction of the text after them. */
-function visible(text) {
-  return text.replace(UNSEEN, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
+function escapeControls(text) {
+  return text.replace(UNSEEN, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 /** Make an element; an attribute whose value is a function becomes a listener. */
@@ -28,7 +28,7 @@ export function h(tag, attributes = {}, ...children) {
     else setAttribute(element, name, value);
   }
   for (const child of children) {
-    if (child !== null) element.append(typeof child === "string" ? visible(child) : child);
+    if (child !== null) element.append(typeof child === "string" ? escapeControls(child) : child);
   }
   return element;
 }
@@ -48,7 +48,7 @@ export function setText(element, value) {
   const text = String(value);
   if (element.shownText === text) return false;
   element.shownText = text;
-  element.textContent = visible(text);
+  element.textContent = escapeControls(text);
   return true;
 }
 
@@ -58,7 +58,7 @@ export function setText(element, value) {
  *
  * items: [key, value] each; make(value, key) returns an element, update(element, value) fills it.
  */
-export function keyed(parent, items, make, update) {
+export function syncChildren(parent, items, make, update) {
   parent.byKey ??= new Map();
   const known = parent.byKey;
   const wanted = new Set(items.map(([key]) => key));
@@ -68,7 +68,7 @@ export function keyed(parent, items, make, update) {
       known.delete(key);
     }
   }
-  let place = parent.firstElementChild;
+  let cursor = parent.firstElementChild;
   for (const [key, value] of items) {
     let element = known.get(key);
     if (element === undefined) {
@@ -76,24 +76,24 @@ export function keyed(parent, items, make, update) {
       known.set(key, element);
     }
     update(element, value);
-    if (element === place) place = place.nextElementSibling;
-    else parent.insertBefore(element, place);
+    if (element === cursor) cursor = cursor.nextElementSibling;
+    else parent.insertBefore(element, cursor);
   }
 }
 
 /** Show a result or an error in the line with this id. */
-export function say(id, text, bad = false) {
+export function showLine(id, text, bad = false) {
   setText(byId(id), text);
   setAttribute(byId(id), "class", bad ? "about refused" : "about");
 }
 
 /** Set the options of a list, [value, text] each. */
-export function options(id, items) {
-  keyed(byId(id), items, (_, value) => h("option", { value }), setText);
+export function setOptions(id, items) {
+  syncChildren(byId(id), items, (_, value) => h("option", { value }), setText);
 }
 
 /** Run work(event) when a form is submitted, unless it is still running. */
-export function submits(id, work) {
+export function onSubmit(id, work) {
   let busy = false;
   byId(id).addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -114,7 +114,7 @@ export function makeTable([heads]) {
 /** Fill a table. A cell is a text or an element, which stays while its words do. */
 export function fillTable(table, [, rows]) {
   const words = (button) => button?.ariaLabel ?? button?.textContent;
-  keyed(table.body, rows.map((row, n) => [n, row]),
+  syncChildren(table.body, rows.map((row, n) => [n, row]),
     (row) => h("tr", {}, ...row.map((_, n) => h("td", { class: table.right(n) }))),
     (line, row) => row.forEach((value, n) => {
       const cell = line.children[n];
@@ -125,7 +125,7 @@ export function fillTable(table, [, rows]) {
 
 /** Show a table in the element with this id; nothing without rows. */
 export function showTable(id, heads, rows) {
-  keyed(byId(id), rows.length === 0 ? [] : [["all", [heads, rows]]], makeTable, fillTable);
+  syncChildren(byId(id), rows.length === 0 ? [] : [["all", [heads, rows]]], makeTable, fillTable);
 }
 
 /** Format a number; a dash for null. */
@@ -134,7 +134,7 @@ export function count(value) {
 }
 
 /** Format a number with its noun. */
-export function counted(value, one, many = `${one}s`) {
+export function formatCount(value, one, many = `${one}s`) {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 

@@ -2,33 +2,33 @@
 
 import * as api from "./api.js";
 import { deleteGroup } from "./dialogs.js";
-import { byId, count, counted, duration, fillTable, h, keyed, makeTable, pill, setAttribute, setText } from "./dom.js";
+import { byId, count, formatCount, duration, fillTable, h, syncChildren, makeTable, pill, setAttribute, setText } from "./dom.js";
 import { Refresher } from "./refresher.js";
-import { inWords } from "./notices.js";
+import { errorText } from "./notices.js";
 import { openReset } from "./reset.js";
 
 const TONES = { Stable: "good", Empty: "plain", Dead: "bad" };
 const ROWS_MAX = 500;
 
 export class Groups {
-  #refresher = new Refresher(() => this.#ask(), (error) => setText(byId("groups-about"), inWords(error)));
+  #refresher = new Refresher(() => this.#load(), (error) => setText(byId("groups-about"), errorText(error)));
 
   refresh() {
     this.#refresher.refresh();
   }
 
-  async #ask() {
+  async #load() {
     const [{ groups, unanswered }, lag] = await Promise.all([api.get("v1/groups"), api.get("v1/groups/lag")]);
-    const samples = new Map(lag.groups.map((each) => [each.group_id, each.samples]));
+    const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
     for (const group of groups) group.samples = samples.get(group.group_id) ?? [];
-    setText(byId("groups-about"), said(groups.length, "group", unanswered));
-    keyed(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
+    setText(byId("groups-about"), countText(groups.length, "group", unanswered));
+    syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
 }
 
 /** Return the number of entries, and the brokers that did not answer. */
-export function said(number, noun, unanswered) {
-  const all = number === 0 ? `No ${noun} yet` : counted(number, noun);
+export function countText(number, noun, unanswered) {
+  const all = number === 0 ? `No ${noun} yet` : formatCount(number, noun);
   if (unanswered.length === 0) return all;
   return `${all}; no response from broker ${unanswered.join(", ")}`;
 }
@@ -61,17 +61,17 @@ function makeGroup(group) {
 function fillGroup(card, group) {
   const { parts } = card;
   card.group = group;
-  const lags = group.offsets.map((each) => each.lag);
-  const lag = lags.reduce((sum, each) => sum + each, 0);
+  const lags = group.offsets.map((offset) => offset.lag);
+  const lag = lags.reduce((sum, value) => sum + value, 0);
   setText(parts.state, group.state);
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
-  const facts = [group.type, counted(group.members.length, "member"), `coordinator ${group.coordinator}`];
+  const facts = [group.type, formatCount(group.members.length, "member"), `coordinator ${group.coordinator}`];
   setText(parts.facts, facts.join(" · "));
   setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
   const times = group.samples.map(([time]) => time);
-  const most = Math.max(0, ...group.samples.map(([, each]) => each));
+  const most = Math.max(0, ...group.samples.map(([, value]) => value));
   const span = times.at(-1) - times[0];
-  const points = group.samples.map(([time, each]) => `${((time - times[0]) / span) * 100},${39 - (each / (most || 1)) * 38}`).join(" ");
+  const points = group.samples.map(([time, value]) => `${((time - times[0]) / span) * 100},${39 - (value / (most || 1)) * 38}`).join(" ");
   for (const chart of [parts.spark, parts.chart]) {
     setAttribute(chart, "hidden", !(span > 0));
     if (!(span > 0)) continue;
@@ -105,20 +105,20 @@ function fillInside(card) {
     const rows = sorted.slice(0, ROWS_MAX).map(offsetRow);
     tables.push(["offsets", [["Partition", "Committed", "High watermark", "Lag"], rows]]);
   }
-  keyed(card.parts.inside, tables, makeTable, fillTable);
+  syncChildren(card.parts.inside, tables, makeTable, fillTable);
 }
 
 function memberRow(member) {
-  const reads = member.assignment.map((each) => `${each.topic}: ${each.partitions.join(", ")}`);
+  const reads = member.assignment.map((assigned) => `${assigned.topic}: ${assigned.partitions.join(", ")}`);
   return [
     member.instance_id ?? member.member_id, member.client_id, member.client_host.replace("/", ""),
     reads.join("; ") || "nothing",
   ];
 }
 
-function offsetRow(each) {
+function offsetRow(offset) {
   return [
-    `${each.topic}-${each.partition}`, count(each.committed_offset), count(each.high_watermark),
-    count(each.lag),
+    `${offset.topic}-${offset.partition}`, count(offset.committed_offset), count(offset.high_watermark),
+    count(offset.lag),
   ];
 }

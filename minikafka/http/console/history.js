@@ -31,12 +31,12 @@ export class ClusterHistory {
     const { partitions, brokers } = this.#live;
     const now = (Date.now() + this.#skewMs) / 1_000;
     this.#picture.show({ steps: this.#live.steps(this.#picture.partition), partitions, brokers, now, title: "minikafka" });
-    this.#choose(partitions);
+    this.#selectUserPartition(partitions);
     this.#nextMs = performance.now() + PAUSE_MS;
   }
 
   /** Begin with a partition of a user's topic. */
-  #choose(partitions) {
+  #selectUserPartition(partitions) {
     const own = partitions.findIndex((name) => !name.startsWith("__"));
     if (this.#chosen || own < 0) return;
     this.#chosen = true;

@@ -7,7 +7,7 @@ const ROLES = ["elected", "isr"];
 const DOWN = ["killed", "halted"];
 
 /** Return "1, 2 and 3". */
-function listed(ids) {
+function formatList(ids) {
   return ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
 }
 
@@ -32,25 +32,25 @@ export class LiveSteps {
     ACTS[kind]?.(this, data, data.time_ms / 1_000);
   }
 
-  change(at, kind, text, details = {}) {
+  addChange(at, kind, text, details = {}) {
     this.#changes.push(step(at, kind, text, details));
-    if (this.#changes.length > CHANGES_MAX) this.#forget();
+    if (this.#changes.length > CHANGES_MAX) this.#dropOldChanges();
   }
 
   /** Drop the older half, but for the last state of each partition and of each broker that is down. */
-  #forget() {
+  #dropOldChanges() {
     const old = this.#changes.splice(0, CHANGES_MAX / 2);
     const last = new Map();
-    for (const each of old) {
-      if (ROLES.includes(each.kind)) last.set(`p${each.partition}`, each);
-      else if (DOWN.includes(each.kind)) last.set(each.broker, each);
-      else if (each.kind === "restarted") last.delete(each.broker);
+    for (const change of old) {
+      if (ROLES.includes(change.kind)) last.set(`p${change.partition}`, change);
+      else if (DOWN.includes(change.kind)) last.set(change.broker, change);
+      else if (change.kind === "restarted") last.delete(change.broker);
     }
     const { at } = this.#changes[0];
-    this.#changes.unshift(...[...last.values()].map((each) => ({ ...each, at })));
+    this.#changes.unshift(...[...last.values()].map((change) => ({ ...change, at })));
   }
 
-  place(data) {
+  ensurePartition(data) {
     const name = `${data.topic}-${data.partition}`;
     if (!this.#indexes.has(name)) {
       this.#indexes.set(name, this.partitions.length);
@@ -65,38 +65,38 @@ export class LiveSteps {
     for (const [name, index] of this.#indexes) {
       if (name.slice(0, name.lastIndexOf("-")) !== topic) continue;
       this.#states.delete(index);
-      this.change(at, "elected", `${name} was deleted`, { partition: index });
+      this.addChange(at, "elected", `${name} was deleted`, { partition: index });
     }
   }
 
-  lead(at, data, verb) {
-    const { index, name, state } = this.place(data);
+  setLeader(at, data, verb) {
+    const { index, name, state } = this.ensurePartition(data);
     Object.assign(state, { leader: data.leader ?? -1, epoch: data.leader_epoch, isr: data.isr ?? state.isr });
     const text = state.leader < 0 ? `${name} has no leader` : `broker ${state.leader} ${verb} ${name}`;
-    this.change(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr });
+    this.addChange(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr });
   }
 
-  sync(at, data) {
-    const { index, name, state } = this.place(data);
+  setIsr(at, data) {
+    const { index, name, state } = this.ensurePartition(data);
     state.isr = data.isr;
-    const text = `the in-sync replicas of ${name} are ${listed(data.isr) || "none"}`;
-    this.change(at, "isr", text, { broker: state.leader, partition: index, isr: data.isr });
+    const text = `the in-sync replicas of ${name} are ${formatList(data.isr) || "none"}`;
+    this.addChange(at, "isr", text, { broker: state.leader, partition: index, isr: data.isr });
   }
 
   broker(at, { id, state }) {
     const before = this.#brokers.get(id) ?? "up";
     this.#brokers.set(id, state);
     if (before === state) return;
-    if (before !== "up") this.change(at, "restarted", `broker ${id} is up again`, { broker: id });
-    if (state === "down") this.change(at, "killed", `broker ${id} is down`, { broker: id });
-    if (state === "paused") this.change(at, "halted", `broker ${id} was paused`, { broker: id });
+    if (before !== "up") this.addChange(at, "restarted", `broker ${id} is up again`, { broker: id });
+    if (state === "down") this.addChange(at, "killed", `broker ${id} is down`, { broker: id });
+    if (state === "paused") this.addChange(at, "halted", `broker ${id} was paused`, { broker: id });
   }
 
   /** Compare the ends of a partition's logs with those before. */
-  moved(at, topic, line) {
-    const { index, name, state } = this.place({ topic, partition: line.partition });
+  updateOffsets(at, topic, line) {
+    const { index, name, state } = this.ensurePartition({ topic, partition: line.partition });
     const { leader, epoch, ends } = state;
-    const add = (kind, text, details) => this.#move(index, step(at, kind, text, { partition: index, epoch, ...details }));
+    const add = (kind, text, details) => this.#addOffsetStep(index, step(at, kind, text, { partition: index, epoch, ...details }));
     const brokers = Object.keys(line.log_end_offsets).map(Number).sort((a, b) => (b === leader) - (a === leader));
     for (const broker of brokers) {
       const [start, end] = [ends[broker], line.log_end_offsets[broker]];
@@ -113,7 +113,7 @@ export class LiveSteps {
     Object.assign(state, { ends: { ...ends, ...line.log_end_offsets }, high: high ?? state.high });
   }
 
-  #move(index, made) {
+  #addOffsetStep(index, made) {
     if (!this.#moves.has(index)) this.#moves.set(index, []);
     const moves = this.#moves.get(index);
     moves.push(made);
@@ -128,32 +128,32 @@ function step(at, kind, text, details) {
 
 const ACTS = {
   hello(live, data, at) {
-    for (const each of data.brokers) live.broker(at, each);
-    for (const each of data.partitions) {
-      const { leader, epoch, isr } = live.place(each).state;
-      const isKnown = leader === (each.leader ?? -1) && epoch === each.leader_epoch && isr.join() === each.isr.join();
-      if (!isKnown) live.lead(at, each, "leads");
+    for (const broker of data.brokers) live.broker(at, broker);
+    for (const partition of data.partitions) {
+      const { leader, epoch, isr } = live.ensurePartition(partition).state;
+      const isKnown = leader === (partition.leader ?? -1) && epoch === partition.leader_epoch && isr.join() === partition.isr.join();
+      if (!isKnown) live.setLeader(at, partition, "leads");
     }
   },
-  leader: (live, data, at) => live.lead(at, data, "became the leader of"),
-  isr: (live, data, at) => live.sync(at, data),
+  leader: (live, data, at) => live.setLeader(at, data, "became the leader of"),
+  isr: (live, data, at) => live.setIsr(at, data),
   broker: (live, data, at) => live.broker(at, data),
   controller(live, data, at) {
     const text = data.broker === null ? "the cluster has no controller" : `broker ${data.broker} became the controller`;
-    live.change(at, "led", text, { broker: data.broker ?? -1 });
+    live.addChange(at, "led", text, { broker: data.broker ?? -1 });
   },
   offsets(live, data, at) {
     for (const [topic, lines] of Object.entries(data.topics)) {
-      for (const line of lines) live.moved(at, topic, line);
+      for (const line of lines) live.updateOffsets(at, topic, line);
     }
   },
   topic_deleted: (live, data, at) => live.forgetTopic(data.topic, at),
-  partition: described,
-  heal: described,
-  fault: described,
+  partition: addFault,
+  heal: addFault,
+  fault: addFault,
 };
 
 /** Show a fault in the words of the server. */
-function described(live, data, at) {
-  live.change(at, "fault", data.text);
+function addFault(live, data, at) {
+  live.addChange(at, "fault", data.text);
 }

@@ -32,7 +32,7 @@ class Partition {
     return end === undefined || leaders === undefined ? null : Math.max(0, leaders - end);
   }
 
-  moved(timeMs, line) {
+  updateOffsets(timeMs, line) {
     this.highWatermark = line.high_watermark;
     this.logStart = line.log_start_offset;
     this.ends = line.log_end_offsets;
@@ -66,7 +66,7 @@ export class Model {
   /** Apply an event; `shape` counts the events that change more than offsets. */
   apply(kind, data) {
     this.timeMs = data.time_ms;
-    if (kind === "offsets") return this.#offsets(data);
+    if (kind === "offsets") return this.#applyOffsets(data);
     this.shape += 1;
     const act = ACTS[kind];
     if (act !== undefined) act(this, data);
@@ -83,7 +83,7 @@ export class Model {
   /** Return all partitions, or those of a topic. */
   partitions(topic) {
     if (topic !== undefined) return this.topics.get(topic)?.partitions ?? [];
-    return [...this.topics.values()].flatMap((each) => each.partitions);
+    return [...this.topics.values()].flatMap((topic) => topic.partitions);
   }
 
   partition(topic, number) {
@@ -96,19 +96,19 @@ export class Model {
 
   /** Return counts of brokers and partitions. */
   summary({ onlyInternal = false } = {}) {
-    const all = this.partitions().filter((each) => !onlyInternal || this.isInternal(each.topic));
+    const all = this.partitions().filter((partition) => !onlyInternal || this.isInternal(partition.topic));
     const brokers = [...this.brokers.values()];
     return {
       brokers: brokers.length,
-      up: brokers.filter((each) => each.state === "up").length,
+      up: brokers.filter((broker) => broker.state === "up").length,
       partitions: all.length,
-      underReplicated: all.filter((each) => each.underReplicated).length,
-      leaderless: all.filter((each) => each.leader === null).length,
+      underReplicated: all.filter((partition) => partition.underReplicated).length,
+      leaderless: all.filter((partition) => partition.leader === null).length,
     };
   }
 
   leads(broker) {
-    return this.partitions().filter((each) => each.leader === broker).length;
+    return this.partitions().filter((partition) => partition.leader === broker).length;
   }
 
   /** Return the records per second of all topics that are not internal. */
@@ -116,33 +116,33 @@ export class Model {
     let sum = 0;
     for (const topic of this.topics.values()) {
       if (topic.internal) continue;
-      for (const each of topic.partitions) sum += each.rate;
+      for (const partition of topic.partitions) sum += partition.rate;
     }
     return sum;
   }
 
   /** Set the rates of idle partitions to 0; return true if a rate changed. */
-  settle() {
+  resetIdleRates() {
     let any = false;
     const now = performance.now();
-    for (const each of this.partitions()) {
-      if (each.rate > 0 && now - each.movedAt > STILL_MS) {
-        each.rate = 0;
-        each.version += 1;
+    for (const partition of this.partitions()) {
+      if (partition.rate > 0 && now - partition.movedAt > STILL_MS) {
+        partition.rate = 0;
+        partition.version += 1;
         any = true;
       }
     }
     return any;
   }
 
-  place(data) {
+  touchPartition(data) {
     const topic = this.topic(data.topic);
     for (let number = topic.partitions.length; number <= data.partition; number += 1) {
       topic.partitions.push(new Partition(data.topic, number));
     }
-    const found = topic.partitions[data.partition];
-    found.version += 1;
-    return found;
+    const partition = topic.partitions[data.partition];
+    partition.version += 1;
+    return partition;
   }
 
   topic(name) {
@@ -154,10 +154,10 @@ export class Model {
     return topic;
   }
 
-  #offsets(data) {
+  #applyOffsets(data) {
     for (const [name, lines] of Object.entries(data.topics)) {
       for (const line of lines) {
-        this.place({ topic: name, partition: line.partition }).moved(data.time_ms, line);
+        this.touchPartition({ topic: name, partition: line.partition }).updateOffsets(data.time_ms, line);
       }
     }
   }
@@ -167,37 +167,37 @@ const ACTS = {
   hello(model, data) {
     model.clusterId = data.cluster_id;
     model.controller = data.controller;
-    model.brokers = new Map(data.brokers.map((each) => [each.id, each]));
+    model.brokers = new Map(data.brokers.map((broker) => [broker.id, broker]));
     model.topics = new Map();
     model.cuts = new Set(data.cuts.map(([from, to]) => `${from}>${to}`));
-    for (const each of data.partitions) {
-      const found = model.place(each);
-      found.leader = each.leader;
-      found.leaderEpoch = each.leader_epoch;
-      found.replicas = each.replicas;
-      found.isr = each.isr;
+    for (const state of data.partitions) {
+      const partition = model.touchPartition(state);
+      partition.leader = state.leader;
+      partition.leaderEpoch = state.leader_epoch;
+      partition.replicas = state.replicas;
+      partition.isr = state.isr;
     }
   },
   leader(model, data) {
-    const found = model.place(data);
-    found.leader = data.leader;
-    found.leaderEpoch = data.leader_epoch;
+    const partition = model.touchPartition(data);
+    partition.leader = data.leader;
+    partition.leaderEpoch = data.leader_epoch;
   },
   isr(model, data) {
-    model.place(data).isr = data.isr;
+    model.touchPartition(data).isr = data.isr;
   },
   replicas(model, data) {
-    model.place(data).replicas = data.replicas;
+    model.touchPartition(data).replicas = data.replicas;
   },
   broker(model, data) {
     model.brokers.set(data.id, { id: data.id, state: data.state, fenced: data.fenced });
     if (data.state !== "down") return;
     // The offsets of its replicas are unknown from now on.
-    for (const each of model.partitions()) {
-      if (each.ends[data.id] === undefined) continue;
-      each.ends = { ...each.ends };
-      delete each.ends[data.id];
-      each.version += 1;
+    for (const partition of model.partitions()) {
+      if (partition.ends[data.id] === undefined) continue;
+      partition.ends = { ...partition.ends };
+      delete partition.ends[data.id];
+      partition.version += 1;
     }
   },
   controller(model, data) {

@@ -7,15 +7,15 @@ const NOTICES_MAX = 4;
 
 /** Show a message for some seconds. */
 export function notice(text, tone = "plain") {
-  const place = byId("notices");
+  const list = byId("notices");
   const said = h("p", { class: "notice", "data-tone": tone }, text);
-  place.append(said);
-  while (place.childElementCount > NOTICES_MAX) place.firstElementChild.remove();
+  list.append(said);
+  while (list.childElementCount > NOTICES_MAX) list.firstElementChild.remove();
   setTimeout(() => said.remove(), SHOWN_MS);
 }
 
 /** Return the text of an error. */
-export function inWords(error) {
+export function errorText(error) {
   return `${error.name}: ${error.message}`;
 }
 
@@ -28,7 +28,7 @@ export async function attempt(button, what, work, tell = false) {
     if (tell) notice(what);
     return done;
   } catch (error) {
-    notice(`${what}: ${inWords(error)}`, "bad");
+    notice(`${what}: ${errorText(error)}`, "bad");
     return undefined;
   } finally {
     button.removeAttribute("aria-busy");

@@ -3,8 +3,8 @@
 // The page has elements only for the visible rows, however many partitions there are. It updates
 // a row only if its partition has changed.
 
-import { condition } from "./brokers.js";
-import { byId, count, counted, flash, h, keyed, rate, setAttribute, setText } from "./dom.js";
+import { brokerStatus } from "./brokers.js";
+import { byId, count, formatCount, flash, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { makeMenu } from "./menu.js";
 
 const OVERSCAN = 8;
@@ -39,7 +39,7 @@ export class Partitions {
       waiting = true;
       requestAnimationFrame(() => {
         waiting = false;
-        this.#window();
+        this.#drawVisibleRows();
       });
     }, { passive: true });
     addEventListener("resize", () => {
@@ -58,7 +58,7 @@ export class Partitions {
       this.#layOut();
       this.#drawColumns();
     }
-    this.#window();
+    this.#drawVisibleRows();
   }
 
   #measure() {
@@ -79,13 +79,13 @@ export class Partitions {
       const topic = this.#model.topics.get(name);
       if ((topic.internal && !internal) || !name.toLowerCase().includes(filter)) continue;
       const shown = topic.partitions.filter(
-        (each) => !troubled || each.underReplicated || each.leader === null,
+        (partition) => !troubled || partition.underReplicated || partition.leader === null,
       );
       if (troubled && shown.length === 0) continue;
       this.#lines.push({ kind: "topic", key: `t:${name}`, topic });
       if (!this.#expanded.has(name)) continue;
-      for (const each of shown) {
-        this.#lines.push({ kind: "partition", key: `p:${name}:${each.number}`, partition: each });
+      for (const partition of shown) {
+        this.#lines.push({ kind: "partition", key: `p:${name}:${partition.number}`, partition });
       }
     }
     let top = 0;
@@ -100,10 +100,10 @@ export class Partitions {
     setAttribute(this.table, "data-expanded", this.#lines.some((line) => line.kind === "partition"));
     const nothing = byId("no-rows");
     nothing.hidden = this.#lines.length > 0;
-    setText(nothing, this.#nothing(filter, troubled));
+    setText(nothing, this.#emptyMessage(filter, troubled));
   }
 
-  #nothing(filter, troubled) {
+  #emptyMessage(filter, troubled) {
     if (filter !== "") return "No topic matches the filter.";
     if (troubled) return "No problems: every partition has a leader, and all replicas are in sync.";
     return "There are no topics yet. Use “New topic”, or produce to a topic to create it.";
@@ -116,14 +116,14 @@ export class Partitions {
     const columns = [
       ["#", this.#roomy ? "partition" : "#", "number", ""],
       ...ids.map((id) => {
-        const [word, tone] = condition(this.#model.brokers.get(id));
+        const [word, tone] = brokerStatus(this.#model.brokers.get(id));
         const name = this.#roomy ? `broker ${id}` : String(id);
         return [`b${id}`, word === "up" ? name : `${id} ${word}`, "broker-name", tone];
       }),
       ["hw", this.#roomy ? "watermark" : "offset", "right", ""],
       ["rate", "rate", "right rate", ""],
     ];
-    keyed(
+    syncChildren(
       byId("columns"),
       columns.map((column) => [column[0], column]),
       () => h("div", { role: "columnheader" }),
@@ -135,15 +135,15 @@ export class Partitions {
     );
   }
 
-  #window() {
+  #drawVisibleRows() {
     const box = this.rows.getBoundingClientRect();
     if (box.width === 0) return; // another view is shown
     this.#flashes = 0;
     const margin = OVERSCAN * this.#heights.partition;
-    const first = this.#at(-box.top - margin);
-    const last = this.#at(innerHeight - box.top + margin);
+    const first = this.#lineAt(-box.top - margin);
+    const last = this.#lineAt(innerHeight - box.top + margin);
     const items = this.#lines.slice(first, last + 1).map((line, n) => [line.key, [line, first + n]]);
-    keyed(this.rows, items, ([line]) => this.#make(line), (row, [line, index]) => {
+    syncChildren(this.rows, items, ([line]) => this.#makeRow(line), (row, [line, index]) => {
       setAttribute(row, "aria-rowindex", index + 2);
       const top = this.#tops[index];
       if (row.top !== top) {
@@ -156,7 +156,7 @@ export class Partitions {
   }
 
   /** Return the index of the line at a height. */
-  #at(height) {
+  #lineAt(height) {
     let low = 0;
     let high = this.#tops.length;
     while (low < high) {
@@ -167,7 +167,7 @@ export class Partitions {
     return Math.max(0, low - 1);
   }
 
-  #make(line) {
+  #makeRow(line) {
     return line.kind === "topic" ? this.#makeTopic(line.topic) : this.#makePartition(line.partition);
   }
 
@@ -201,16 +201,16 @@ export class Partitions {
     let perSecond = 0;
     let short = 0;
     let offline = 0;
-    for (const each of topic.partitions) {
-      if (each.highWatermark === null) offline += 1;
-      else records += each.highWatermark - each.logStart;
-      perSecond += each.rate;
-      if (each.underReplicated) short += 1;
+    for (const partition of topic.partitions) {
+      if (partition.highWatermark === null) offline += 1;
+      else records += partition.highWatermark - partition.logStart;
+      perSecond += partition.rate;
+      if (partition.underReplicated) short += 1;
     }
     const said = [
-      counted(topic.partitions.length, "partition"),
-      counted(topic.partitions[0]?.replicas.length ?? 0, "replica"),
-      `${offline > 0 ? "at least " : ""}${counted(records, "record")}`,
+      formatCount(topic.partitions.length, "partition"),
+      formatCount(topic.partitions[0]?.replicas.length ?? 0, "replica"),
+      `${offline > 0 ? "at least " : ""}${formatCount(records, "record")}`,
     ];
     problem.hidden = short + offline === 0;
     setText(problem, offline > 0 ? `${count(offline)} offline` : `${count(short)} under-replicated`);
@@ -221,14 +221,14 @@ export class Partitions {
 
   #makePartition(partition) {
     const { topic, number } = partition;
-    const place = `${encodeURIComponent(topic)}/${number}`;
+    const path = `${encodeURIComponent(topic)}/${number}`;
     const parts = {
       epoch: h("span", { class: "dim", title: "leader epoch" }),
       offset: h("div", { class: "offset", role: "cell" }),
       rate: h("div", { class: "rate", role: "cell" }),
       cell: new Map(),
     };
-    const link = h("a", { href: `#records/${place}`, "aria-label": `Records of ${topic}-${number}` }, String(number));
+    const link = h("a", { href: `#records/${path}`, "aria-label": `Records of ${topic}-${number}` }, String(number));
     const row = h("div", { class: "row", role: "row", "data-partition": `${topic}-${number}` },
       h("div", { class: "number", role: "cell" }, link, parts.epoch));
     row.parts = parts;
@@ -283,7 +283,7 @@ function roleOf(partition, id) {
     return seen ? ["behind", "out of sync", "≠", `out of sync; ${where}`] : ["down", "down", "✕", `out of sync; ${where}`];
   }
   const behind = lag === 0 ? "in sync" : `−${count(lag)}`;
-  const sentence = `broker ${id} follows, ${counted(lag, "record")} behind`;
+  const sentence = `broker ${id} follows, ${formatCount(lag, "record")} behind`;
   if (inSync) return ["in-sync", behind, lag === 0 ? "=" : `−${count(lag)}`, `${sentence}, in sync`];
   return ["behind", lag === 0 ? "catching up" : behind, `−${count(lag)}`, `${sentence}, out of sync`];
 }

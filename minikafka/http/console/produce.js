@@ -1,8 +1,8 @@
 // The dialog that writes a record.
 
 import * as api from "./api.js";
-import { byId, count, options, say, setText, submits } from "./dom.js";
-import { inWords } from "./notices.js";
+import { byId, count, setOptions, showLine, setText, onSubmit } from "./dom.js";
+import { errorText } from "./notices.js";
 import { TYPES } from "./record.js";
 
 const PARTS = ["key", "value"];
@@ -14,23 +14,23 @@ export async function openProduce(topic, partitions, partition, done) {
   const same = current.topic === topic;
   current = { topic, done };
   setText(byId("produce-title"), `Produce to ${topic}`);
-  options("to-partition", [["", "by the key"], ...Array.from({ length: partitions }, (_, n) => [n, n])]);
+  setOptions("to-partition", [["", "by the key"], ...Array.from({ length: partitions }, (_, n) => [n, n])]);
   byId("to-partition").value = partition;
-  say("produced", "");
+  showLine("produced", "");
   try {
-    types = new Map((await api.get("v1/subjects")).subjects.map((each) => [each.subject, each.type]));
+    types = new Map((await api.get("v1/subjects")).subjects.map((schema) => [schema.subject, schema.type]));
   } catch (error) {
-    say("produced", inWords(error), true);
+    showLine("produced", errorText(error), true);
   }
   for (const part of PARTS) {
-    options(`${part}-schema`, [["", "none: plain text"], ...[...types].map(([name, type]) => [name, `${name} (${TYPES[type]})`])]);
+    setOptions(`${part}-schema`, [["", "none: plain text"], ...[...types].map(([name, type]) => [name, `${name} (${TYPES[type]})`])]);
     if (!same) byId(`${part}-schema`).value = types.has(`${topic}-${part}`) ? `${topic}-${part}` : "";
   }
-  changed();
+  updateFields();
   byId("produce").closest("dialog").showModal();
 }
 
-function changed() {
+function updateFields() {
   byId("value").disabled = byId("value-schema").disabled = byId("tombstone").checked;
   for (const part of PARTS) {
     byId(`${part}-message`).closest("label").hidden = types.get(byId(`${part}-schema`).value) !== "PROTOBUF";
@@ -55,15 +55,15 @@ async function send() {
   }
   try {
     const { partition, offset } = await api.post(api.topicPath(current.topic, "/records"), body);
-    say("produced", `Sent to partition ${partition}, ${offset < 0 ? "without acknowledgement" : `offset ${count(offset)}`}`);
+    showLine("produced", `Sent to partition ${partition}, ${offset < 0 ? "without acknowledgement" : `offset ${count(offset)}`}`);
     current.done();
   } catch (error) {
-    say("produced", inWords(error), true);
+    showLine("produced", errorText(error), true);
   }
 }
 
-submits("produce", send);
-byId("produce").addEventListener("change", changed);
+onSubmit("produce", send);
+byId("produce").addEventListener("change", updateFields);
 byId("produce").addEventListener("keydown", (event) => {
   if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) byId("produce").requestSubmit();
 });

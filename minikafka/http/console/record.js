@@ -11,60 +11,60 @@ export const TYPES = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" }
 /** Make the element of a record; `text` is marked in it. */
 export function makeRecord(topic, record, text) {
   const { partition, offset, decoded_value: decoded } = record;
-  const value = short(record.value, decoded, text, "value");
+  const value = makePreview(record.value, decoded, text, "value");
   if (decoded !== null) value.prepend(pill(TYPES[decoded.type], decoded.error ? "bad" : "accent"));
   const details = h("details", { "data-partition-number": partition, "data-offset": offset },
     h("summary", { class: "record" },
       h("span", { class: "partition" }, String(partition)),
       h("span", { class: "offset" }, count(offset)),
       h("span", { class: "time" }, moment(record.timestamp_ms)),
-      short(record.key, record.decoded_key, text, "key"),
+      makePreview(record.key, record.decoded_key, text, "key"),
       value));
   details.addEventListener("toggle", () => {
-    if (details.childElementCount === 1) details.append(makeWhole(topic, record, text));
+    if (details.childElementCount === 1) details.append(makeDetails(topic, record, text));
   });
   return details;
 }
 
-function plain(value, decoded) {
+function plainText(value, decoded) {
   return decoded?.json ?? (typeof value === "string" ? value : `base64 ${value.base64}`);
 }
 
-function short(value, decoded, text, name) {
+function makePreview(value, decoded, text, name) {
   if (value === null) return h("span", { class: `none ${name}` }, "null");
-  const all = plain(value, decoded);
+  const all = plainText(value, decoded);
   const at = all.toLowerCase().indexOf(text.toLowerCase());
   const shown = at > 40 ? `…${all.slice(at - 25, at + SHORT)}` : all.slice(0, SHORT);
-  return h("span", { class: `mono ${name}` }, ...styled(shown || "(empty)", text));
+  return h("span", { class: `mono ${name}` }, ...highlight(shown || "(empty)", text));
 }
 
-function makeWhole(topic, record, text) {
+function makeDetails(topic, record, text) {
   const part = (name, value, decoded) => {
     const schema = decoded ? ` · ${TYPES[decoded.type]}, schema ${decoded.schema_id}` : "";
     return h("div", {},
       h("p", { class: "about" }, `${name}${schema}${decoded?.error ? `: ${decoded.error}` : ""}`),
-      h("pre", {}, ...styled(value === null ? "null" : indented(plain(value, decoded)), text)));
+      h("pre", {}, ...highlight(value === null ? "null" : indentJson(plainText(value, decoded)), text)));
   };
   const click = () => openReset({ topic, partition: record.partition, offset: record.offset });
   return h("div", { class: "whole" },
     part("Value", record.value, record.decoded_value),
     h("div", { class: "side" },
       part("Key", record.key, record.decoded_key),
-      ...record.headers.map((each) => part(`Header ${each.key}`, each.value)),
+      ...record.headers.map((header) => part(`Header ${header.key}`, header.value)),
       h("button", { type: "button", click }, "Reset a group to this record…")));
 }
 
 /** Return the parts of a text, with the names of JSON dimmed and `wanted` marked. */
-export function styled(text, wanted = "") {
+export function highlight(text, wanted = "") {
   if (text.length > STYLED_MAX) return [text];
-  const pattern = new RegExp(`(${wanted.replace(/[^\w\s]/g, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`)})`, "i");
+  const pattern = new RegExp(`(${wanted.replace(/[^\w\s]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)})`, "i");
   const pieces = wanted === "" ? [text] : text.split(pattern);
   return pieces.flatMap((piece, n) => (n % 2 ? h("mark", {}, piece)
-    : piece.split(/("[\w.-]+":)/).map((each, m) => (m % 2 ? h("span", { class: "field-name" }, each) : each))));
+    : piece.split(/("[\w.-]+":)/).map((part, m) => (m % 2 ? h("span", { class: "field-name" }, part) : part))));
 }
 
 /** Indent JSON. It keeps the digits of each number, which JSON.parse would round. */
-export function indented(text) {
+export function indentJson(text) {
   if (text.length > STYLED_MAX || !/^\s*[[{]/.test(text)) return text;
   try {
     JSON.parse(text);

@@ -1,8 +1,8 @@
 // The records of a topic: read, search and follow.
 
 import * as api from "./api.js";
-import { byId, count, counted, h, keyed, options, say, submits } from "./dom.js";
-import { inWords } from "./notices.js";
+import { byId, count, formatCount, h, syncChildren, setOptions, showLine, onSubmit } from "./dom.js";
+import { errorText } from "./notices.js";
 import { openProduce } from "./produce.js";
 import { makeRecord } from "./record.js";
 import { Refresher } from "./refresher.js";
@@ -17,27 +17,27 @@ export class Records {
   #wanted = null;
   #following = false;
   #search = null; // the latest one; responses to earlier searches are ignored
-  #refresher = new Refresher(() => this.#goOn(), (error) => say("read-about", inWords(error), true));
+  #refresher = new Refresher(() => this.#loadNewRecords(), (error) => showLine("read-about", errorText(error), true));
 
   constructor(model) {
     this.#model = model;
-    submits("read", () => this.#read());
+    onSubmit("read", () => this.#read());
     for (const id of ["topic", "partition", "from", "committed"]) {
       byId(id).addEventListener("change", () => {
         if (id === "topic") byId("partition").value = "";
-        this.#choices();
+        this.#updateControls();
         if (byId("read").checkValidity()) this.#read();
       });
     }
     byId("more").addEventListener("click", () => {
       if (this.#search.busy) this.#search.control.abort();
-      else this.#run(this.#search, { ranges: this.#search.remaining });
+      else this.#loadPage(this.#search, { ranges: this.#search.remaining });
     });
     byId("follow").addEventListener("click", () => {
       this.#following = !this.#following;
-      if (!this.#following) return this.#choices();
+      if (!this.#following) return this.#updateControls();
       byId("from").value = "newest";
-      this.#choices();
+      this.#updateControls();
       return this.#read();
     });
     byId("write").addEventListener("click", () => {
@@ -56,37 +56,37 @@ export class Records {
   draw() {
     if (this.#shape !== this.#model.shape) {
       this.#shape = this.#model.shape;
-      this.#topics();
+      this.#updateTopics();
     }
     const search = this.#search;
     if (!this.#following || search === null || search.busy) return;
-    const ends = this.#model.partitions(search.topic).map((each) => each.highWatermark).join();
+    const ends = this.#model.partitions(search.topic).map((partition) => partition.highWatermark).join();
     if (search.followed !== ends) this.#refresher.refresh();
     search.followed = ends;
   }
 
-  #topics() {
+  #updateTopics() {
     const names = this.#model.topicNames().sort((a, b) => a.startsWith("_") - b.startsWith("_"));
-    options("topic", names.map((name) => [name, name]));
+    setOptions("topic", names.map((name) => [name, name]));
     const wanted = names.includes(this.#wanted?.topic) ? this.#wanted : null;
     if (wanted !== null) {
       this.#wanted = null;
       byId("topic").value = wanted.topic;
       byId("from").value = "newest";
       byId("text").value = wanted.text;
-      this.#choices();
+      this.#updateControls();
       byId("partition").value = this.#model.partition(wanted.topic, wanted.partition) ? wanted.partition : "";
     }
-    this.#choices();
+    this.#updateControls();
     byId("write").disabled = names.length === 0;
-    if (names.length === 0) say("read-about", "There are no topics yet.");
-    else if (this.#wanted !== null) say("read-about", `There is no topic ${this.#wanted.topic}.`, true);
+    if (names.length === 0) showLine("read-about", "There are no topics yet.");
+    else if (this.#wanted !== null) showLine("read-about", `There is no topic ${this.#wanted.topic}.`, true);
     else if (wanted !== null || this.#search?.topic !== byId("topic").value) this.#read();
   }
 
-  #choices() {
-    const numbers = this.#model.partitions(byId("topic").value).map((each) => [each.number, each.number]);
-    options("partition", [["", "all"], ...numbers]);
+  #updateControls() {
+    const numbers = this.#model.partitions(byId("topic").value).map((partition) => [partition.number, partition.number]);
+    setOptions("partition", [["", "all"], ...numbers]);
     const from = byId("from").value;
     for (const [id, shown] of [["offset", from === "offset"], ["time", ["time", "before"].includes(from)]]) {
       byId(id).closest("label").hidden = byId(id).disabled = !shown;
@@ -111,27 +111,27 @@ export class Records {
     this.#search = { topic, body, shown: [], searched: 0, remaining: [], spans: null, missing: new Map() };
     byId("records").replaceChildren();
     byId("records").byKey?.clear();
-    this.#run(this.#search, {
+    this.#loadPage(this.#search, {
       partition: partition === "" ? null : Number(partition),
       offset: from === "offset" ? Number(byId("offset").value) : null,
       timestamp_ms: byId("time").disabled ? null : new Date(byId("time").value).getTime(),
     });
   }
 
-  async #ask(search, more) {
+  async #fetchSlice(search, more) {
     const got = await api.post(api.topicPath(search.topic, "/search"), { ...search.body, ...more }, search.control.signal);
     search.searched += got.searched;
-    for (const each of got.unavailable) search.missing.set(each.partition, each.message);
+    for (const failure of got.unavailable) search.missing.set(failure.partition, failure.message);
     return got;
   }
 
   /** Ask for one slice after the other, until a page is full or the records end. */
-  async #run(search, start) {
+  async #loadPage(search, start) {
     Object.assign(search, { busy: true, control: new AbortController() });
     this.#draw(search);
     try {
       for (let limit = PAGE, where = start; limit > 0; where = { ranges: search.remaining }) {
-        const got = await this.#ask(search, { ...where, limit });
+        const got = await this.#fetchSlice(search, { ...where, limit });
         search.spans ??= got.partitions;
         search.remaining = got.remaining;
         search.shown = [...search.shown, ...got.records].slice(-SHOWN_MAX);
@@ -148,19 +148,19 @@ export class Records {
   }
 
   /** Put the records that have come since the last look before the others. */
-  async #goOn() {
+  async #loadNewRecords() {
     const search = this.#search;
     if (!this.#following || search.busy || search.spans === null) return;
     search.control = new AbortController();
-    const spans = new Map(search.spans.map((each) => [each.partition, each]));
+    const spans = new Map(search.spans.map((range) => [range.partition, range]));
     const numbers = new Set([...spans.keys(), ...search.missing.keys()]);
     let ranges = [...numbers].map((partition) => ({ partition, start_offset: spans.get(partition)?.end_offset ?? 0 }));
     const fresh = [];
     search.missing.clear();
     try {
       for (let first = true; ranges.length > 0 && fresh.length < PAGE; first = false) {
-        const got = await this.#ask(search, { ranges, limit: PAGE - fresh.length });
-        if (first) for (const each of got.partitions) spans.set(each.partition, each);
+        const got = await this.#fetchSlice(search, { ranges, limit: PAGE - fresh.length });
+        if (first) for (const range of got.partitions) spans.set(range.partition, range);
         fresh.push(...got.records);
         ranges = got.remaining;
       }
@@ -170,9 +170,9 @@ export class Records {
     }
     // A list with a gap would mislead, so a full page of new records replaces the list.
     if (ranges.length > 0 || search.shown.length + fresh.length > SHOWN_MAX) {
-      const ends = new Map([...search.spans, ...ranges].map((each) => [each.partition, each.end_offset]));
-      search.remaining = [...spans.values()].map((each) => ({ ...each, end_offset: ends.get(each.partition) ?? 0 }))
-        .filter((each) => each.start_offset < each.end_offset);
+      const ends = new Map([...search.spans, ...ranges].map((range) => [range.partition, range.end_offset]));
+      search.remaining = [...spans.values()].map((range) => ({ ...range, end_offset: ends.get(range.partition) ?? 0 }))
+        .filter((range) => range.start_offset < range.end_offset);
       search.shown = [];
     }
     Object.assign(search, { spans: [...spans.values()], shown: [...fresh, ...search.shown] });
@@ -182,22 +182,22 @@ export class Records {
   #draw(search) {
     if (search !== this.#search) return;
     const { shown, busy, body, error, missing, topic } = search;
-    const left = search.remaining.reduce((sum, each) => sum + each.end_offset - each.start_offset, 0);
-    const facts = [body.text === "" ? counted(shown.length, "record") : `${counted(shown.length, "match", "matches")} in ${counted(search.searched, "record")}`];
-    if (left > 0) facts.push(`${counted(left, "offset")} to go`);
-    if (search.spans?.length === 1) facts.push(held(search.spans[0]));
+    const left = search.remaining.reduce((sum, range) => sum + range.end_offset - range.start_offset, 0);
+    const facts = [body.text === "" ? formatCount(shown.length, "record") : `${formatCount(shown.length, "match", "matches")} in ${formatCount(search.searched, "record")}`];
+    if (left > 0) facts.push(`${formatCount(left, "offset")} to go`);
+    if (search.spans?.length === 1) facts.push(formatRange(search.spans[0]));
     if (missing.size > 0) facts.push(`without partition ${[...missing.keys()].join(", ")} (${[...missing.values()][0]})`);
-    say("read-about", error ? inWords(error) : `${busy ? "Reading… " : ""}${facts.join(" · ")}`, Boolean(error) || missing.size > 0);
+    showLine("read-about", error ? errorText(error) : `${busy ? "Reading… " : ""}${facts.join(" · ")}`, Boolean(error) || missing.size > 0);
     byId("more").hidden = !busy && left === 0;
     byId("more").textContent = busy ? "Stop" : "More";
-    const lines = shown.map((each) => [`${each.partition}/${each.offset}`, each]);
-    keyed(byId("records"), lines.length === 0 ? [] : [["head", null], ...lines], (record) => (record === null
+    const lines = shown.map((record) => [`${record.partition}/${record.offset}`, record]);
+    syncChildren(byId("records"), lines.length === 0 ? [] : [["head", null], ...lines], (record) => (record === null
       ? h("div", { class: "record head" }, ...HEADS.map((name) => h("span", { class: name.toLowerCase() }, name)))
       : makeRecord(topic, record, body.text)), () => {});
   }
 }
 
-function held({ start_offset: first, end_offset: end }) {
+function formatRange({ start_offset: first, end_offset: end }) {
   if (first === end) return `next offset ${count(end)}`;
   return first === end - 1 ? `offset ${count(first)}` : `offsets ${count(first)} to ${count(end - 1)}`;
 }

@@ -1,8 +1,8 @@
 // Faults for single requests, and the newest requests of clients.
 
 import * as api from "./api.js";
-import { byId, count, counted, setText, showTable } from "./dom.js";
-import { attempt, inWords } from "./notices.js";
+import { byId, count, formatCount, setText, showTable } from "./dom.js";
+import { attempt, errorText } from "./notices.js";
 import { Refresher } from "./refresher.js";
 
 const FAULT_HEADS = ["Fault", "API", "What happens", "Requests changed"];
@@ -13,17 +13,17 @@ const APART = ["id", "api", "fired"];
 
 export class Requests {
   #refresher = new Refresher(
-    () => this.#ask(),
-    (error) => setText(byId("requests-about"), inWords(error)),
+    () => this.#load(),
+    (error) => setText(byId("requests-about"), errorText(error)),
   );
 
   constructor() {
     byId("fault-form").addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#change(event.submitter, "Fault added", () => api.post("v1/faults", written()));
+      this.#changeFaults(event.submitter, "Fault added", () => api.post("v1/faults", readFaultForm()));
     });
     byId("clear-faults").addEventListener("click", (event) => {
-      this.#change(event.currentTarget, "Faults removed", () => api.remove("v1/faults"));
+      this.#changeFaults(event.currentTarget, "Faults removed", () => api.remove("v1/faults"));
     });
   }
 
@@ -31,15 +31,15 @@ export class Requests {
     this.#refresher.refresh();
   }
 
-  async #change(button, what, work) {
+  async #changeFaults(button, what, work) {
     await attempt(button, what, work, true);
     this.refresh();
   }
 
-  async #ask() {
+  async #load() {
     const { faults } = await api.get("v1/faults");
     const { requests } = await api.get(`v1/requests?limit=${SHOWN}`);
-    setText(byId("requests-about"), requests.length === 0 ? "No request yet" : `The last ${counted(requests.length, "request")}`);
+    setText(byId("requests-about"), requests.length === 0 ? "No request yet" : `The last ${formatCount(requests.length, "request")}`);
     byId("clear-faults").disabled = faults.length === 0;
     showTable("faults", FAULT_HEADS, faults.map(faultRow));
     showTable("requests", REQUEST_HEADS, requests.reverse().map(requestRow));
@@ -47,7 +47,7 @@ export class Requests {
 }
 
 /** Return the fault in the form. */
-function written() {
+function readFaultForm() {
   const text = (id) => (byId(id).value.trim() === "" ? null : byId(id).value.trim());
   const kind = byId("fault-kind").value;
   return {
@@ -67,12 +67,12 @@ function faultRow(fault) {
   return [count(fault.id), fault.api ?? "any", rule.join(", "), count(fault.fired)];
 }
 
-/** `place` counts from the newest request. */
-function requestRow(request, place) {
+/** `index` counts from the newest request. */
+function requestRow(request, index) {
   const result = request.answered ? request.errors.join(", ") || "ok" : "no response";
   const broken = request.faults.length > 0 ? " (by a fault)" : "";
   return [
-    place + 1, `${request.api} v${request.version}`, request.client_id || "–", `broker ${request.broker}`,
+    index + 1, `${request.api} v${request.version}`, request.client_id || "–", `broker ${request.broker}`,
     request.topics.join(", ") || "–", `${result}${broken}`,
   ];
 }

@@ -1,31 +1,31 @@
 // The dialog that resets the offsets of a group. It shows the new offsets before it commits them.
 
 import * as api from "./api.js";
-import { byId, count, options, say, showTable, submits } from "./dom.js";
-import { inWords, notice } from "./notices.js";
+import { byId, count, setOptions, showLine, showTable, onSubmit } from "./dom.js";
+import { errorText, notice } from "./notices.js";
 
 const form = byId("reset");
 let turn = 0;
 
-/** Open the dialog for a group, or for the place of a record. */
+/** Open the dialog for a group, or for the position of a record. */
 export async function openReset({ group, topic, partition, offset }) {
   const [{ groups }, { topics }] = await Promise.all([api.get("v1/groups"), api.get("v1/topics")]).catch((error) => {
-    notice(inWords(error), "bad");
+    notice(errorText(error), "bad");
     return [{ groups: [] }, { topics: [] }];
   });
-  const reader = groups.find((each) => each.offsets.some((place) => place.topic === topic));
-  options("reset-groups", groups.map((each) => [each.group_id, ""]));
-  options("reset-topic", topics.map((each) => [each.name, each.name]));
+  const reader = groups.find((known) => known.offsets.some((commit) => commit.topic === topic));
+  setOptions("reset-groups", groups.map((known) => [known.group_id, ""]));
+  setOptions("reset-topic", topics.map((known) => [known.name, known.name]));
   byId("reset-group").value = group ?? reader?.group_id ?? "";
   if (topic !== undefined) byId("reset-topic").value = topic;
   byId("reset-partition").value = partition ?? "";
   byId("reset-to").value = offset === undefined ? "earliest" : "offset";
   byId("reset-number").value = offset ?? 0;
   form.closest("dialog").showModal();
-  ask(true);
+  requestReset(true);
 }
 
-async function ask(dry) {
+async function requestReset(dry) {
   const to = byId("reset-to").value;
   for (const [id, shown] of [["reset-number", ["offset", "shift"].includes(to)], ["reset-time", to === "timestamp"]]) {
     byId(id).closest("label").hidden = byId(id).disabled = !shown;
@@ -34,7 +34,7 @@ async function ask(dry) {
   const show = (rows, text, bad) => {
     if (own !== turn) return;
     showTable("reset-offsets", ["Partition", "Committed", "New offset"], rows);
-    say("reset-about", text, bad);
+    showLine("reset-about", text, bad);
   };
   if (!form.checkValidity()) return show([], "");
   const time = to === "timestamp" ? new Date(byId("reset-time").value).getTime() : null;
@@ -48,13 +48,13 @@ async function ask(dry) {
   };
   try {
     const { offsets } = await api.post("v1/groups/reset-offsets", body);
-    if (dry) return show(offsets.map((each) => [each.partition, count(each.previous_offset), count(each.offset)]), "The group reads the record at the new offset next.");
+    if (dry) return show(offsets.map((change) => [change.partition, count(change.previous_offset), count(change.offset)]), "The group reads the record at the new offset next.");
     form.closest("dialog").close();
     return notice(`The offsets of ${body.group} were reset`);
   } catch (error) {
-    return show([], inWords(error), true);
+    return show([], errorText(error), true);
   }
 }
 
-submits("reset", () => ask(false));
-form.addEventListener("input", () => ask(true));
+onSubmit("reset", () => requestReset(false));
+form.addEventListener("input", () => requestReset(true));

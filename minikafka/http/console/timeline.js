@@ -1,6 +1,6 @@
 // The list of events, newest first. Equal changes of many partitions are one line.
 
-import { byId, clock, counted, h, keyed } from "./dom.js";
+import { byId, clock, formatCount, h, syncChildren } from "./dom.js";
 
 const KEPT = 400;
 const SHOWN = 150;
@@ -9,9 +9,9 @@ const TOGETHER = 3;
 const SENTENCES = {
   leader: (e) => {
     const epoch = `epoch ${e.leader_epoch}`;
-    if (e.leader === null) return [`${place(e)} has no leader`, epoch, "bad"];
+    if (e.leader === null) return [`${partitionName(e)} has no leader`, epoch, "bad"];
     const from = e.previous === null ? "" : ` instead of broker ${e.previous}`;
-    return [`${place(e)} is led by broker ${e.leader}${from}`, epoch, "accent"];
+    return [`${partitionName(e)} is led by broker ${e.leader}${from}`, epoch, "accent"];
   },
   isr: (e) => {
     const [left, joined] = isrChange(e);
@@ -19,9 +19,9 @@ const SENTENCES = {
     if (left !== "") changes.push(`broker ${left} left the ISR`);
     if (joined !== "") changes.push(`broker ${joined} joined the ISR`);
     const tone = left === "" ? "good" : "warn";
-    return [`${place(e)}: ${changes.join("; ")}`, `in sync: ${e.isr.join(", ") || "none"}`, tone];
+    return [`${partitionName(e)}: ${changes.join("; ")}`, `in sync: ${e.isr.join(", ") || "none"}`, tone];
   },
-  replicas: (e) => [`${place(e)} has replicas on ${e.replicas.join(", ")}`, "", "plain"],
+  replicas: (e) => [`${partitionName(e)} has replicas on ${e.replicas.join(", ")}`, "", "plain"],
   broker: (e) => {
     const fenced = e.fenced === true ? ", fenced" : e.fenced === null ? ", unregistered" : "";
     const tone = e.state === "down" ? "bad" : e.state === "paused" || e.fenced !== false ? "warn" : "good";
@@ -31,7 +31,7 @@ const SENTENCES = {
     const now = e.broker === null ? "The cluster has no controller" : `Broker ${e.broker} is the controller`;
     return [now, e.previous === null ? "" : `before: broker ${e.previous}`, e.broker === null ? "bad" : "accent"];
   },
-  topic_created: (e) => [`Topic ${e.topic} ${e.existed ? "exists" : "was created"}`, counted(e.partitions, "partition"), "plain"],
+  topic_created: (e) => [`Topic ${e.topic} ${e.existed ? "exists" : "was created"}`, formatCount(e.partitions, "partition"), "plain"],
   topic_deleted: (e) => [`Topic ${e.topic} was deleted`, "", "plain"],
   partition: (e) => {
     const arrow = e.oneway ? "→" : "↔";
@@ -43,33 +43,33 @@ const SENTENCES = {
 
 const MANY = {
   leader: (list) => {
-    const partitions = counted(list.length, "partition");
+    const partitions = formatCount(list.length, "partition");
     if (list.some((e) => e.leader === null)) return `${partitions} lost their leader`;
     const from = common(list.map((e) => e.previous)) ?? null;
     return `${partitions} have a new leader${from === null ? "" : ` instead of broker ${from}`}`;
   },
   isr: (list) => {
     const [left, joined] = [0, 1].map((side) => common(list.map((e) => isrChange(e)[side])));
-    const isrs = counted(list.length, "ISR");
+    const isrs = formatCount(list.length, "ISR");
     if (left && joined === "") return `Broker ${left} left ${isrs}`;
     if (joined && left === "") return `Broker ${joined} joined ${isrs}`;
     return `${isrs} changed`;
   },
-  replicas: (list) => `${counted(list.length, "partition")} have new replicas`,
+  replicas: (list) => `${formatCount(list.length, "partition")} have new replicas`,
 };
 
 /** Return the brokers that left the ISR, and those that joined it. */
 function isrChange(event) {
-  const without = (some, others) => some.filter((each) => !others.includes(each)).join(", ");
+  const without = (some, others) => some.filter((id) => !others.includes(id)).join(", ");
   return [without(event.previous, event.isr), without(event.isr, event.previous)];
 }
 
 /** Return the value if all are equal, otherwise undefined. */
 function common(values) {
-  return values.every((each) => each === values[0]) ? values[0] : undefined;
+  return values.every((value) => value === values[0]) ? values[0] : undefined;
 }
 
-function place(event) {
+function partitionName(event) {
   return `${event.topic}-${event.partition}`;
 }
 
@@ -113,7 +113,7 @@ export class Timeline {
       if (!byKind.has(key)) byKind.set(key, []);
       byKind.get(key).push(data);
     }
-    for (const [key, list] of byKind) this.#tell(key, list);
+    for (const [key, list] of byKind) this.#addLines(key, list);
     this.#lines.splice(KEPT);
   }
 
@@ -124,11 +124,11 @@ export class Timeline {
     const kinds = byId("kinds").value.split(" ");
     const wanted = kinds[0] === "" ? lines : lines.filter((line) => kinds.includes(line.kind));
     const items = wanted.slice(0, SHOWN).map((line) => [line.number, line]);
-    keyed(byId("timeline"), items, makeLine, () => {});
+    syncChildren(byId("timeline"), items, makeLine, () => {});
     byId("no-events").hidden = items.length > 0;
   }
 
-  #tell(key, some) {
+  #addLines(key, some) {
     const kind = key.split(" ")[0];
     // Events of the same time may arrive in several pieces.
     const before = kind in MANY ? this.#lines.filter((line) => line.key === key) : [];
@@ -137,13 +137,13 @@ export class Timeline {
     if (kind in MANY && list.length > TOGETHER) {
       const [, , tone] = SENTENCES[kind](list[0]);
       const shown = [...list].sort((a, b) => a.topic.startsWith("__") - b.topic.startsWith("__"));
-      const names = shown.slice(0, TOGETHER).map(place).join(", ");
+      const names = shown.slice(0, TOGETHER).map(partitionName).join(", ");
       this.#push({ kind, key, list, timeMs: list[0].time_ms, what: MANY[kind](list), more: `${names} …`, tone });
       return;
     }
-    for (const each of list) {
-      const [what, more, tone] = SENTENCES[kind](each);
-      this.#push({ kind, key, list: [each], timeMs: each.time_ms, what, more, tone });
+    for (const event of list) {
+      const [what, more, tone] = SENTENCES[kind](event);
+      this.#push({ kind, key, list: [event], timeMs: event.time_ms, what, more, tone });
     }
   }
 
