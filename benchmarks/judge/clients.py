@@ -112,7 +112,14 @@ class Confluent(Client):
     def commit_transaction(self, offsets: Offsets) -> None:
         """Commit the results of the open transaction together with offsets."""
         group = self._consumer.consumer_group_metadata()
-        self.producer.send_offsets_to_transaction(self._partitions(offsets), group)
+        # This call can hang after the group coordinator has restarted, and it ignores its timeout
+        # (librdkafka issues 5511 and 5456). A correct service must not stall, so it exits.
+        watchdog = threading.Timer(5, os._exit, [1])
+        watchdog.start()
+        try:
+            self.producer.send_offsets_to_transaction(self._partitions(offsets), group)
+        finally:
+            watchdog.cancel()
         self.producer.commit_transaction()
 
     def send(self, topic: str, value: bytes) -> None:
