@@ -44,8 +44,10 @@ from minikafka.check.run_findings import run_findings
 from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 
-JOBS_PER_CORE = 3
+JOBS_PER_CORE = 4
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""
+SHARED_LOAD_RATIO = 0.4
+"""The load of a run with many episodes, relative to the first run, which is mostly start-up."""
 JOBS_MAX = 8
 """All brokers run in one process, which more runs would overload."""
 
@@ -113,6 +115,8 @@ class ProgramCheck:
         if self._may_share(self._baseline):
             size = shared_portions(len(self._baseline.usage.located))
             self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
+        if self._capacity > 1 and not self._is_single:
+            self._jobs = self._jobs_for(self._first.usage.load * SHARED_LOAD_RATIO)
         choice = EpisodeChoice(options, self._input, self._baseline, is_single=self._is_single)
         if not (choice.named or choice.generated):
             why = "; ".join(f"{name}: {why}" for name, why in choice.left_out.items())
@@ -303,7 +307,8 @@ class ProgramCheck:
             self._missed = dict.fromkeys(episode.faults, reason) | self._missed
         if any(episode.is_generated and episode not in episodes for episode in wanted):
             self._missed["some combinations of faults"] = why
-        return schedule_runs(episodes, self._capacity, self._jobs)
+        start_s = next((step.at_s for step in self._first.steps if step.kind == "stored"), 0.0)
+        return schedule_runs(episodes, self._capacity, self._jobs, start_s)
 
     async def _play(
         self, episodes: Sequence[Episode], wait_factor: float

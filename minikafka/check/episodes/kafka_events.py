@@ -121,5 +121,4 @@ async def write_bad_record(stage: Stage) -> bool:
     stage.run.view.awaits_retries = False  # no retry can parse it
     await feed.write_bad(feed.left[0])
     await feed.write(stage.portions.backlog)
-    await stage.until_idle()
     return True

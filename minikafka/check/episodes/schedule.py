@@ -4,19 +4,29 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from functools import partial
 
 from minikafka.check.episode import Episode
+from minikafka.check.episodes.stage import TIMER_S, WORK_S
+from minikafka.check.episodes.write_faults import HOLD_S, OUTAGE_S
+from minikafka.check.process.program_run import FRUITLESS_EXITS_MAX
+from minikafka.check.process.program_supervisor import GRACE_S
 
 _LAST = ("second-instance", "pause", "power", "rolling-restart", "abort-input", "bad-record")
 """Events that leave a second instance or an extra record behind, or need a cluster of their own."""
+_STARTING = ("stop", "lost-disk", "second-instance", "pause")
+"""Events that start the program, as kills do."""
 
 
-def schedule_runs(episodes: Sequence[Episode], capacity: int, jobs: int) -> list[list[Episode]]:
+def schedule_runs(
+    episodes: Sequence[Episode], capacity: int, jobs: int, start_s: float
+) -> list[list[Episode]]:
     """Return the episodes of each run.
 
     Args:
         capacity: the number of episodes for which a run has input.
         jobs: the number of runs that can take place at a time.
+        start_s: the time that the program takes to start.
     """
     if capacity == 1:
         return [[episode] for episode in episodes]
@@ -30,7 +40,9 @@ def schedule_runs(episodes: Sequence[Episode], capacity: int, jobs: int) -> list
     count = max(jobs, len(endings), math.ceil(len(episodes) / capacity))
     runs = endings + [[] for _ in range(count - len(endings))]
     others = [episode for episode in episodes if episode.event not in _LAST]
-    for episode in sorted(others, key=lambda e: (e.position != "start", -_cost(e))):
+    duration_s = partial(_estimate_duration_s, start_s=start_s)
+    # The check lasts as long as its longest run, so the long episodes get the emptiest runs.
+    for episode in sorted(others, key=duration_s, reverse=True):
         candidates = [run for run in runs if len(run) < capacity]
         if episode.position == "start":
             candidates = [run for run in candidates if all(e.position != "start" for e in run)]
@@ -38,19 +50,34 @@ def schedule_runs(episodes: Sequence[Episode], capacity: int, jobs: int) -> list
             # These need other partitions or replicas than a power loss does.
             candidates = [run for run in candidates if all(e.event != "power" for e in run)]
         if candidates:
-            min(candidates, key=lambda run: sum(map(_cost, run))).append(episode)
+            min(candidates, key=lambda run: sum(map(duration_s, run))).append(episode)
         else:
             runs.append([episode])
-    return [sorted(run, key=_order) for run in runs if run]
+    runs.sort(key=lambda run: -sum(map(duration_s, run)))
+    return [sorted(run, key=_playing_order) for run in runs if run]
 
 
-def _order(episode: Episode) -> tuple[bool, bool, int]:
+def _playing_order(episode: Episode) -> tuple[bool, bool, int]:
     """Sort single faults first, so that a loss is found with its smallest set of faults."""
     return episode.position != "start", episode.event in _LAST, len(episode.faults)
 
 
-def _cost(episode: Episode) -> int:
-    """Return roughly how many times longer an episode takes than a single failed write."""
-    if episode.name in ("stop", "kill-before-result") or episode.fate == "outage":
-        return 10
-    return 1 if episode.event in ("", "error", "refuse-commit") else 4
+def _estimate_duration_s(episode: Episode, start_s: float) -> float:
+    """Return roughly how long an episode takes if the program survives it."""
+    event = episode.event
+    starts = int(event.startswith("kill") or event in _STARTING)
+    if event == "bad-record":
+        starts = FRUITLESS_EXITS_MAX
+    if episode.name == "stop":
+        wait_s = GRACE_S
+    elif episode.name == "kill-before-result" or episode.fate == "outage":
+        wait_s = OUTAGE_S
+    elif event == "second-instance":
+        wait_s = TIMER_S / 2
+    elif (
+        event in ("kill", "stop", "rebalance", "rolling-restart") or episode.position == "start"
+    ):
+        wait_s = HOLD_S
+    else:
+        wait_s = 0
+    return wait_s + starts * start_s + 2 * WORK_S

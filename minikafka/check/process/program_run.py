@@ -435,7 +435,8 @@ class ProgramRun:
             return []
         tree = self.supervisor.first
         usage.serves_requests = not self.recorder.inputs and tree.has_had_clients()
-        usage.load = tree.processor_s() / max(self.recorder.now(), 1e-3)
+        # By the real clock, a program would look lighter on a busier machine, and get more runs.
+        usage.load = tree.processor_s() / max(self.clock.now(), 1e-3)
         urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))
         ports = [*self.context.ports, *(int(url.rpartition(":")[2]) for url in urls)]
         ports += [relay.port for relay in relays]

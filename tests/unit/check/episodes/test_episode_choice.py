@@ -82,7 +82,7 @@ def test_error_reply_is_not_covered_for_an_unknown_protocol():
 @pytest.mark.parametrize("jobs", [1, 8])
 def test_each_episode_is_scheduled_once_in_a_run_that_suits_it(capacity, jobs):
     episodes = choice("invoices", RECEIVER).default_episodes()
-    runs = schedule_runs(episodes, capacity, jobs)
+    runs = schedule_runs(episodes, capacity, jobs, start_s=1)
     assert sorted(e.name for run in runs for e in run) == sorted(e.name for e in episodes)
     assert len(runs) <= max(jobs, 5, -(-len(episodes) // capacity))
     for run in runs:
@@ -91,6 +91,11 @@ def test_each_episode_is_scheduled_once_in_a_run_that_suits_it(capacity, jobs):
         assert all(
             episode.event not in ("pause", "power", "bad-record") for episode in run[:-1]
         )
+
+
+def test_longest_episode_has_a_run_to_itself_if_there_are_enough_jobs():
+    runs = schedule_runs(choice("invoices").default_episodes(), 16, 8, start_s=0.5)
+    assert [episode.name for episode in runs[0]] == ["stop"]
 
 
 def test_later_refusal_at_a_topic_outlasts_retries():
