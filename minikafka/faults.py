@@ -137,7 +137,7 @@ class Fault(Struct, frozen=True):
         }
         texts = common | {name: text for name, _, text in lines}
         return [
-            (field, _sentence(texts[field.name]))
+            (field, _capitalize(texts[field.name]))
             for field in structs.fields(cls)
             if field.name in texts
         ]
@@ -154,13 +154,13 @@ class BrokerFault(Fault, frozen=True):
 
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
-        return getattr(self._owner(target), self.name)(*structs.astuple(self)[1:])
+        return getattr(self._target_handle(target), self.name)(*structs.astuple(self)[1:])
 
-    def _owner(self, target: Any) -> Any:
+    def _target_handle(self, target: Any) -> Any:
         return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
 
     @property
-    def _who(self) -> str:
+    def _broker_name(self) -> str:
         return named(self.endpoints)
 
 
@@ -171,7 +171,7 @@ class Stop(BrokerFault, frozen=True):
     repair = "restart"
 
     def __str__(self) -> str:
-        return f"{self._who} began to shut down"
+        return f"{self._broker_name} began to shut down"
 
 
 class Crash(BrokerFault, frozen=True):
@@ -186,10 +186,10 @@ class Crash(BrokerFault, frozen=True):
     mode: CrashMode = "kill"
 
     def __post_init__(self) -> None:
-        _choose(self, "mode", CrashMode)
+        _normalize_choice(self, "mode", CrashMode)
 
     def __str__(self) -> str:
-        return f"{self._who} {'lost power' if self.mode == 'power' else 'was killed'}"
+        return f"{self._broker_name} {'lost power' if self.mode == 'power' else 'was killed'}"
 
 
 class Restart(BrokerFault, frozen=True):
@@ -209,12 +209,12 @@ class Restart(BrokerFault, frozen=True):
     def apply(self, target: Any) -> Any:
         """Call `restart` with the changes; the host of a client takes none."""
         changes = list(structs.asdict(self).items())[1:]
-        return self._owner(target).restart(
+        return self._target_handle(target).restart(
             **{name: value for name, value in changes if value is not None}
         )
 
     def __str__(self) -> str:
-        words = [f"{self._who} was started again"]
+        words = [f"{self._broker_name} was started again"]
         if self.port is not None:
             words.append(f"on port {self.port}" if self.port else "on another port")
         if self.version is not None:
@@ -240,8 +240,8 @@ class Pause(BrokerFault, frozen=True):
         _check_amount("seconds", self.seconds)
 
     def __str__(self) -> str:
-        length = "" if self.seconds is None else f" for {_seconds(self.seconds)}"
-        return f"{self._who} was paused{length}"
+        length = "" if self.seconds is None else f" for {_format_seconds(self.seconds)}"
+        return f"{self._broker_name} was paused{length}"
 
 
 class Resume(BrokerFault, frozen=True):
@@ -250,7 +250,7 @@ class Resume(BrokerFault, frozen=True):
     name = "resume"
 
     def __str__(self) -> str:
-        return f"{self._who} continued"
+        return f"{self._broker_name} continued"
 
 
 class Isolate(BrokerFault, frozen=True):
@@ -260,7 +260,7 @@ class Isolate(BrokerFault, frozen=True):
     repair = "heal"
 
     def __str__(self) -> str:
-        return f"{self._who} was cut off from all other brokers"
+        return f"{self._broker_name} was cut off from all other brokers"
 
 
 class ReplaceDisk(BrokerFault, frozen=True):
@@ -269,7 +269,7 @@ class ReplaceDisk(BrokerFault, frozen=True):
     name = "replace_disk"
 
     def __str__(self) -> str:
-        return f"{self._who} got an empty disk"
+        return f"{self._broker_name} got an empty disk"
 
 
 class FreezeMetadata(BrokerFault, frozen=True):
@@ -279,7 +279,7 @@ class FreezeMetadata(BrokerFault, frozen=True):
     repair = "thaw_metadata"
 
     def __str__(self) -> str:
-        return f"{self._who} began to send stale metadata"
+        return f"{self._broker_name} began to send stale metadata"
 
 
 class ThawMetadata(BrokerFault, frozen=True):
@@ -288,7 +288,7 @@ class ThawMetadata(BrokerFault, frozen=True):
     name = "thaw_metadata"
 
     def __str__(self) -> str:
-        return f"{self._who} sent current metadata again"
+        return f"{self._broker_name} sent current metadata again"
 
 
 class RotateCertificate(BrokerFault, frozen=True):
@@ -306,15 +306,13 @@ class RotateCertificate(BrokerFault, frozen=True):
 
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
-        return self._owner(target).rotate_certificate(
+        return self._target_handle(target).rotate_certificate(
             expired=self.expired, trusted=self.trusted
         )
 
     def __str__(self) -> str:
         issuer = "" if self.trusted else " from an unknown authority"
-        return (
-            f"{self._who} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
-        )
+        return f"{self._broker_name} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
 
 
 class ClockSkew(BrokerFault, frozen=True):
@@ -325,8 +323,8 @@ class ClockSkew(BrokerFault, frozen=True):
     seconds: float
 
     def __str__(self) -> str:
-        how = f"{_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
-        return f"the clock of {self._who} was set {how if self.seconds else 'right'}"
+        how = f"{_format_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
+        return f"the clock of {self._broker_name} was set {how if self.seconds else 'right'}"
 
 
 class Busy(BrokerFault, frozen=True):
@@ -338,7 +336,7 @@ class Busy(BrokerFault, frozen=True):
     part: float = 0.05
 
     def __str__(self) -> str:
-        return f"steps of {self._who} took up to {_seconds(self.seconds)}"
+        return f"steps of {self._broker_name} took up to {_format_seconds(self.seconds)}"
 
 
 class Signal(BrokerFault, frozen=True):
@@ -349,7 +347,7 @@ class Signal(BrokerFault, frozen=True):
     number: int
 
     def __str__(self) -> str:
-        return f"{self._who} got signal {self.number}"
+        return f"{self._broker_name} got signal {self.number}"
 
 
 class BrokerEvent(BrokerFault, frozen=True):
@@ -370,7 +368,7 @@ class Exit(BrokerEvent, frozen=True):
 
     def __str__(self) -> str:
         how = f"halted, because its disk failed: {self.reason}" if self.reason else "shut down"
-        return f"{self._who} {how}"
+        return f"{self._broker_name} {how}"
 
 
 class FailedStart(BrokerEvent, frozen=True):
@@ -379,7 +377,7 @@ class FailedStart(BrokerEvent, frozen=True):
     name = "failed_start"
 
     def __str__(self) -> str:
-        return f"{self._who} could not start: {self.reason}"
+        return f"{self._broker_name} could not start: {self.reason}"
 
 
 # --- links -------------------------------------------------------------------------------------
@@ -399,7 +397,7 @@ class _Between(LinkFault, frozen=True):
     a: tuple[Endpoint, ...]
     b: tuple[Endpoint, ...]
 
-    def _ends(self, *, oneway: bool = False) -> str:
+    def _describe_ends(self, *, oneway: bool = False) -> str:
         form = "from {} to {}" if oneway else "between {} and {}"
         return form.format(named(self.a), named(self.b))
 
@@ -419,7 +417,7 @@ class NetworkPartition(_Between, frozen=True):
 
     def __str__(self) -> str:
         if self.oneway:
-            return f"the link {self._ends(oneway=True)} was cut in that direction"
+            return f"the link {self._describe_ends(oneway=True)} was cut in that direction"
         few, many = sorted((self.a, self.b), key=len)
         return f"{named(few)} {'were' if len(few) > 1 or CLIENTS in few else 'was'} cut off from {named(many)}"
 
@@ -463,15 +461,15 @@ class SetLink(_Between, frozen=True):
         changes = []
         if self.latency is not None:
             bounds = self.latency if isinstance(self.latency, tuple) else (self.latency,)
-            changes.append(f"a delay of {' to '.join(map(_seconds, bounds))}")
+            changes.append(f"a delay of {' to '.join(map(_format_seconds, bounds))}")
         if self.jitter is not None:
-            changes.append(f"a jitter of {_seconds(self.jitter)}")
+            changes.append(f"a jitter of {_format_seconds(self.jitter)}")
         if self.loss is not None:
             changes.append(f"a loss of {self.loss * 100:g} %")
         if self.bandwidth is not None:
             changes.append(f"{self.bandwidth:.0f} bytes a second")
         change = f"got {listed(changes)}" if changes else "was changed"
-        return f"the link {self._ends(oneway=self.oneway)} {change}"
+        return f"the link {self._describe_ends(oneway=self.oneway)} {change}"
 
 
 class Disconnect(LinkFault, frozen=True):
@@ -491,7 +489,7 @@ class Disconnect(LinkFault, frozen=True):
     def __post_init__(self) -> None:
         if not isinstance(self.client, str):
             raise TypeError(f"client must be a string, not {self.client!r}")
-        _choose(self, "how", Ending)
+        _normalize_choice(self, "how", Ending)
 
     @property
     def reason(self) -> str:
@@ -521,7 +519,7 @@ class DropIdle(LinkFault, frozen=True):
             raise ValueError(f"after must be above 0 seconds, not {self.after}")
 
     def __str__(self) -> str:
-        return f"the network began to drop connections that are idle for {_seconds(self.after)}"
+        return f"the network began to drop connections that are idle for {_format_seconds(self.after)}"
 
 
 class DropConnects(LinkFault, frozen=True):
@@ -555,7 +553,7 @@ class Reconnect(_Between, frozen=True):
     needs_simulation = True
 
     def __str__(self) -> str:
-        return f"the cut {self._ends()} ended"
+        return f"the cut {self._describe_ends()} ended"
 
 
 class Reset(_Between, frozen=True):
@@ -565,7 +563,7 @@ class Reset(_Between, frozen=True):
     needs_simulation = True
 
     def __str__(self) -> str:
-        return f"the connections {self._ends()} were reset"
+        return f"the connections {self._describe_ends()} were reset"
 
 
 class Refuse(LinkFault, frozen=True):
@@ -677,7 +675,7 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
     def __str__(self) -> str:
         which = "" if self.times is None else f" {self.times} request{'s' * (self.times > 1)}"
         status = "" if self.status is None else f" with status {self.status}"
-        delay = "" if self.delay is None else f" after {_seconds(self.delay)}"
+        delay = "" if self.delay is None else f" after {_format_seconds(self.delay)}"
         return f"the schema registry began to answer{which}{status}{delay}"
 
 
@@ -698,8 +696,8 @@ class DiskFault(BrokerFault, frozen=True):
 
     needs_simulation = True
 
-    def _owner(self, target: Any) -> Any:
-        return super()._owner(target).disk
+    def _target_handle(self, target: Any) -> Any:
+        return super()._target_handle(target).disk
 
 
 class FailNext(DiskFault, frozen=True):
@@ -710,7 +708,7 @@ class FailNext(DiskFault, frozen=True):
     code: int = errno.EIO
 
     def __str__(self) -> str:
-        return f"the disk of {self._who} was set to fail at its next {self.operation}"
+        return f"the disk of {self._broker_name} was set to fail at its next {self.operation}"
 
 
 class SlowFsync(DiskFault, frozen=True):
@@ -721,7 +719,7 @@ class SlowFsync(DiskFault, frozen=True):
     greatest: float
 
     def __str__(self) -> str:
-        return f"each fsync of {self._who} took up to {_seconds(self.greatest)}"
+        return f"each fsync of {self._broker_name} took up to {_format_seconds(self.greatest)}"
 
 
 class Mend(DiskFault, frozen=True):
@@ -730,7 +728,7 @@ class Mend(DiskFault, frozen=True):
     name = "mend"
 
     def __str__(self) -> str:
-        return f"the disk of {self._who} was repaired"
+        return f"the disk of {self._broker_name} was repaired"
 
 
 class Rot(DiskFault, frozen=True):
@@ -742,7 +740,7 @@ class Rot(DiskFault, frozen=True):
     bit: int
 
     def __str__(self) -> str:
-        return f"a bit flipped in byte {self.position} of {self.file} on {self._who}"
+        return f"a bit flipped in byte {self.position} of {self.file} on {self._broker_name}"
 
 
 class CutFile(DiskFault, frozen=True):
@@ -753,7 +751,7 @@ class CutFile(DiskFault, frozen=True):
     size: int
 
     def __str__(self) -> str:
-        return f"{self.file} on {self._who} was cut to {self.size} bytes"
+        return f"{self.file} on {self._broker_name} was cut to {self.size} bytes"
 
 
 class LoseFile(DiskFault, frozen=True):
@@ -763,7 +761,7 @@ class LoseFile(DiskFault, frozen=True):
     file: str
 
     def __str__(self) -> str:
-        return f"{self.file} on {self._who} was deleted"
+        return f"{self.file} on {self._broker_name} was deleted"
 
 
 class PutFile(DiskFault, frozen=True):
@@ -774,7 +772,7 @@ class PutFile(DiskFault, frozen=True):
     data: bytes
 
     def __str__(self) -> str:
-        return f"{self.file} on {self._who} was overwritten"
+        return f"{self.file} on {self._broker_name} was overwritten"
 
 
 # --- topics ------------------------------------------------------------------------------------
@@ -844,8 +842,8 @@ def named(endpoints: Iterable[Endpoint]) -> str:
     'brokers 1 and 3 and worker'
     """
     given = list(endpoints)
-    brokers = sorted(each for each in given if not isinstance(each, str))
-    words = [each for each in given if isinstance(each, str)]
+    brokers = sorted(endpoint for endpoint in given if not isinstance(endpoint, str))
+    words = [endpoint for endpoint in given if isinstance(endpoint, str)]
     if brokers:
         words.insert(0, f"broker{'s' * (len(brokers) > 1)} {listed(brokers)}")
     return listed(words)
@@ -859,7 +857,7 @@ def listed(names: Sequence[object]) -> str:
     return " and ".join(filter(None, [", ".join(words[:-1]), words[-1]])) if words else "none"
 
 
-def _choose(fault: Fault, field: str, choices: Any) -> None:
+def _normalize_choice(fault: Fault, field: str, choices: Any) -> None:
     """Check that a field has one of the words of a `Literal`, and write it in lower case."""
     given = getattr(fault, field)
     words = get_args(choices)
@@ -882,9 +880,9 @@ def _check_amount(field: str, amount: Any, below: float | None = None) -> None:
         raise ValueError(f"{field} must be less than {below}, not {amount}: use partition")
 
 
-def _sentence(text: str) -> str:
+def _capitalize(text: str) -> str:
     return text[:1].upper() + text[1:]
 
 
-def _seconds(seconds: float) -> str:
+def _format_seconds(seconds: float) -> str:
     return f"{seconds:.0f} s" if seconds >= 100 else f"{float(seconds):.3g} s"

@@ -97,11 +97,11 @@ class MovedModules:
             return None
         from importlib.util import find_spec
 
-        found = find_spec(present)
-        if found is None:
+        spec = find_spec(present)
+        if spec is None:
             return None
         # An alias of a package has an empty path, so Python cannot load a module a second time.
-        is_package = found.submodule_search_locations is not None
+        is_package = spec.submodule_search_locations is not None
         return ModuleSpec(name, self, loader_state=present, is_package=is_package)  # type: ignore[arg-type]
 
     def create_module(self, spec: ModuleSpec) -> None:

@@ -111,8 +111,8 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError(
             "--kafka-testcontainers needs testcontainers: run pip install testcontainers"
         )
-    if _is_exporting(config):
-        _exported(config)  # if a conftest.py has loaded this plugin
+    if _has_kafka_env(config):
+        _kafka_env_cluster(config)  # if a conftest.py has loaded this plugin
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
@@ -152,7 +152,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     _add_cluster_options(partial(options.add, group))
     group = parser.getgroup("minikafka", "simulated Kafka clusters (minikafka.sim)")
     _add_simulation_options(partial(options.add, group))
-    options.give_way()
+    options.withdraw_on_conflict()
 
 
 def _add_cluster_options(add: Callable[..., None]) -> None:
@@ -169,18 +169,18 @@ def _add_cluster_options(add: Callable[..., None]) -> None:
     )
     add(
         "--kafka-command-config",
-        _client_settings,
+        _read_client_settings,
         metavar="FILE",
         help="Java client properties file with the TLS or SASL settings for --kafka-bootstrap",
     )
 
 
 def _add_simulation_options(add: Callable[..., None]) -> None:
-    add("--sim-seed", _seed, metavar="N", help="run only this seed")
-    add("--sim-seeds", _count, metavar="N", help="run this many seeds for each test")
+    add("--sim-seed", _parse_seed, metavar="N", help="run only this seed")
+    add("--sim-seeds", _parse_count, metavar="N", help="run this many seeds for each test")
     add(
         "--sim-jobs",
-        _count,
+        _parse_count,
         metavar="N",
         help="seeds to run in parallel (default: one per core)",
     )
@@ -194,26 +194,26 @@ def _add_simulation_options(add: Callable[..., None]) -> None:
     )
     add(
         "--sim-shrink-seconds",
-        _count,
+        _parse_count,
         metavar="N",
         default=60,
         help="time limit for --sim-shrink (default: 60)",
     )
     add(
         "--sim-write",
-        _new_file,
+        _check_output_file,
         metavar="FILE",
         help="run --sim-shrink, and write a test that reproduces the failure to this file",
     )
     add(
         "--sim-timeline",
-        _count,
+        _parse_count,
         metavar="LINES",
         help="show the last requests, responses and faults of a failed seed",
     )
     add(
         "--sim-picture",
-        _new_file,
+        _check_output_file,
         metavar="FILE.html",
         help="write a diagram of the failed seed, or of --sim-seed, to this file",
     )
@@ -245,20 +245,20 @@ def _update_container_hook(config: pytest.Config) -> None:
         hook.close()
 
 
-def _seed(text: str) -> int:
+def _parse_seed(text: str) -> int:
     try:
         return int(text)
     except ValueError:
         raise ArgumentTypeError(f"must be a whole number, not {text!r}") from None
 
 
-def _count(text: str) -> int:
+def _parse_count(text: str) -> int:
     if not text.isdecimal() or int(text) < 1:
         raise ArgumentTypeError(f"must be a whole number of at least 1, not {text!r}")
     return int(text)
 
 
-def _client_settings(text: str) -> dict[str, str]:
+def _read_client_settings(text: str) -> dict[str, str]:
     """Read, validate and return the client settings in a properties file."""
     from minikafka.cluster.client.client_security import ClientSecurity
     from minikafka.core.base.properties import parse_properties
@@ -273,7 +273,7 @@ def _client_settings(text: str) -> dict[str, str]:
     return settings
 
 
-def _new_file(text: str) -> str:
+def _check_output_file(text: str) -> str:
     """Check the file before the runs, not after them."""
     if Path(text).is_dir() or not Path(text).parent.is_dir():
         raise ArgumentTypeError(f"must be a file in an existing directory, not {text!r}")
@@ -318,24 +318,26 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 # --- options of the marker -----------------------------------------------------------------
 
 
-def _invalid(problem: str) -> BaseException:
+def _invalid_marker_error(problem: str) -> BaseException:
     # Without a traceback: the cause is in the test's marker.
     return pytest.fail.Exception(_INVALID + problem, pytrace=False)
 
 
-def _marked(node: pytest.Item) -> tuple[dict[str, Any], _Topics]:
+def _read_marker(node: pytest.Item) -> tuple[dict[str, Any], _Topics]:
     """Return the options of the cluster, and the topics to create."""
     options: dict[str, Any] = {}
     for marker in node.iter_markers("kafka"):
         if marker.args:
-            raise _invalid("it takes keyword arguments only, for example brokers=1")
+            raise _invalid_marker_error(
+                "it takes keyword arguments only, for example brokers=1"
+            )
         options = {**marker.kwargs, **options}
-    topics = _topics(options.pop("topics", None))
-    _check_names(options)
+    topics = _parse_topics(options.pop("topics", None))
+    _check_option_names(options)
     return options, topics
 
 
-def _check_names(options: Iterable[str]) -> None:
+def _check_option_names(options: Iterable[str]) -> None:
     # A test run without a cluster must not import one.
     from difflib import get_close_matches
 
@@ -346,47 +348,55 @@ def _check_names(options: Iterable[str]) -> None:
         if name not in known:
             nearest = get_close_matches(name, known, n=1)
             fix = f"did you mean {nearest[0]!r}?" if nearest else f"it has {', '.join(known)}"
-            raise _invalid(f"there is no option {name!r}: {fix}")
+            raise _invalid_marker_error(f"there is no option {name!r}: {fix}")
 
 
-def _topics(given: object) -> _Topics:
+def _parse_topics(given: object) -> _Topics:
     if given is None:
         return {}
     if isinstance(given, (list, tuple)) and all(isinstance(name, str) for name in given):
         return {name: {} for name in given}
     if not isinstance(given, Mapping):
-        raise _invalid(f"topics must be {{name: partitions}} or [name, ...], not {given!r}")
-    return {str(name): _topic(f"topics[{name!r}]", each) for name, each in given.items()}
+        raise _invalid_marker_error(
+            f"topics must be {{name: partitions}} or [name, ...], not {given!r}"
+        )
+    return {
+        str(name): _parse_topic(f"topics[{name!r}]", value) for name, value in given.items()
+    }
 
 
-def _topic(where: str, given: object) -> dict[str, Any]:
+def _parse_topic(where: str, given: object) -> dict[str, Any]:
     """Return the arguments of `create_topic`; a key with a dot is a topic config."""
     keys = dict(given) if isinstance(given, Mapping) else {"partitions": given}
     partitions = keys.get("partitions", 1)
     config = keys.pop("config", None) or {}
     if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
-        raise _invalid(f"{where} must be a number of partitions, not {partitions!r}")
+        raise _invalid_marker_error(
+            f"{where} must be a number of partitions, not {partitions!r}"
+        )
     if not isinstance(config, Mapping):
-        raise _invalid(f"the config of {where} must be {{name: value}}, not {config!r}")
+        raise _invalid_marker_error(
+            f"the config of {where} must be {{name: value}}, not {config!r}"
+        )
     config = {**config, **{key: keys.pop(key) for key in tuple(keys) if "." in str(key)}}
     for key in keys:
         if key not in ("partitions", "replication_factor"):
-            raise _invalid(
+            raise _invalid_marker_error(
                 f"{where} has no key {key!r}: use partitions, replication_factor, or a topic "
                 "config such as 'cleanup.policy'"
             )
     return {**keys, "config": config}
 
 
-def _made(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
+def _create_cluster(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
     """Return a cluster that is not started yet."""
     try:
         return kind(**options)
     except (TypeError, ValueError) as error:
-        raise _invalid(str(error)) from None
+        raise _invalid_marker_error(str(error)) from None
 
 
-def _missing(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -> _Topics:
+def _missing_topics(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -> _Topics:
     """Return the topics that the folder `data` lacks; fail if it has one with other settings."""
     if options.get("data") is None:
         return topics
@@ -397,7 +407,7 @@ def _missing(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -> _Topi
         if name in overview.topics and (
             differs := topic_differences(overview, name, **arguments)
         ):
-            raise _invalid(
+            raise _invalid_marker_error(
                 f"the stored topic {name!r} has {differs}: use another folder for data"
             )
     return {
@@ -407,12 +417,12 @@ def _missing(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -> _Topi
 
 def _create_topics(cluster: Any, topics: _Topics) -> None:
     for name, arguments in topics.items():
-        with _creating(cluster, name):
+        with _report_topic_errors(cluster, name):
             cluster.create_topic(name, **arguments)
 
 
 @contextmanager
-def _creating(cluster: object, topic: str) -> Iterator[None]:
+def _report_topic_errors(cluster: object, topic: str) -> Iterator[None]:
     """Let a test fail without a traceback if the cluster refuses a topic of its marker."""
     from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -420,19 +430,19 @@ def _creating(cluster: object, topic: str) -> Iterator[None]:
         yield
     except (KafkaError, TypeError, ValueError) as error:
         if (
-            _is_existing(cluster)
+            _is_existing_cluster(cluster)
             and getattr(error, "code", 0) == ErrorCode.TOPIC_ALREADY_EXISTS
         ):
             pytest.skip(
                 f"the test needs a new topic {topic!r}, and the cluster has one: delete it"
             )
-        raise _invalid(f"cannot create the topic {topic!r}: {error}") from None
+        raise _invalid_marker_error(f"cannot create the topic {topic!r}: {error}") from None
 
 
 # --- an existing cluster -------------------------------------------------------------------
 
 
-def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
+def _existing_cluster(config: pytest.Config, options: Mapping[str, Any]) -> Any:
     """Return the cluster of `--kafka-bootstrap`, or None; skip a test that it cannot run."""
     servers = _option(config, "--kafka-bootstrap")
     settings = _option(config, "--kafka-command-config")
@@ -440,25 +450,25 @@ def _existing(config: pytest.Config, options: Mapping[str, Any]) -> Any:
         return None
     from minikafka.cluster.remote.existing_cluster import ExistingCluster
 
-    def refuse(name: str) -> NoReturn:
+    def skip_test(name: str) -> NoReturn:
         pytest.skip(f"`{name}` needs a cluster of minikafka, and this is {servers}")
 
-    with ExistingCluster(servers, refuse, settings) as found:
-        difference = found.difference(options)
+    with ExistingCluster(servers, skip_test, settings) as cluster:
+        difference = cluster.difference(options)
     others = [name for name, value in options.items() if value and name not in _COMPARED]
     if difference or others:
         need = difference or f"the option `{others[0]}`, which only a cluster of minikafka has"
         pytest.skip(f"the test needs {need}")
-    return ExistingCluster(servers, refuse, settings)
+    return ExistingCluster(servers, skip_test, settings)
 
 
-def _is_existing(cluster: object) -> bool:
+def _is_existing_cluster(cluster: object) -> bool:
     return hasattr(type(cluster), "cleaned")
 
 
-def _cleaned(cluster: Any) -> AbstractContextManager[object]:
+def _clean_up_if_existing(cluster: Any) -> AbstractContextManager[object]:
     """Delete the new topics and groups afterwards, if the cluster is an existing one."""
-    return cluster.cleaned() if _is_existing(cluster) else nullcontext()
+    return cluster.cleaned() if _is_existing_cluster(cluster) else nullcontext()
 
 
 # --- the fixtures --------------------------------------------------------------------------
@@ -486,13 +496,19 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     test overrides the same option on its class, and that overrides the module's. With the
     setting `kafka_env`, a test that sets only `topics` gets the cluster of that setting.
     """
-    options, topics = _marked(request.node)
-    if _is_exporting(request.config) and not options:
-        yield _exported(request.config)  # `_kafka_session_state` restores it
+    options, topics = _read_marker(request.node)
+    if _has_kafka_env(request.config) and not options:
+        yield _kafka_env_cluster(request.config)  # `_kafka_session_state` restores it
         return
-    made = _existing(request.config, options) or _made(_cluster_class(), options)
-    with made as cluster, _reported(request.node, cluster), _cleaned(cluster):
-        _create_topics(cluster, _missing(cluster, topics, options))
+    unstarted = _existing_cluster(request.config, options) or _create_cluster(
+        _cluster_class(), options
+    )
+    with (
+        unstarted as cluster,
+        _report_on_failure(request.node, cluster),
+        _clean_up_if_existing(cluster),
+    ):
+        _create_topics(cluster, _missing_topics(cluster, topics, options))
         yield cluster
 
 
@@ -508,19 +524,23 @@ def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncC
             asyncio.get_running_loop()
         except RuntimeError:
             pytest.skip("async_kafka needs asyncio, and this test runs on another event loop")
-        options, topics = _marked(request.node)
-        existing = _existing(request.config, options)
+        options, topics = _read_marker(request.node)
+        existing = _existing_cluster(request.config, options)
         if existing is not None:
             from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
 
-            with existing, _reported(request.node, existing), _cleaned(existing):
+            with (
+                existing,
+                _report_on_failure(request.node, existing),
+                _clean_up_if_existing(existing),
+            ):
                 _create_topics(existing, topics)
                 yield AsyncExistingCluster(existing)  # type: ignore[misc]  # its methods are the same
             return
-        async with _made(AsyncCluster, options) as cluster:
-            with _reported(request.node, cluster):
-                for name, arguments in _missing(cluster, topics, options).items():
-                    with _creating(cluster, name):
+        async with _create_cluster(AsyncCluster, options) as cluster:
+            with _report_on_failure(request.node, cluster):
+                for name, arguments in _missing_topics(cluster, topics, options).items():
+                    with _report_topic_errors(cluster, name):
                         await cluster.create_topic(name, **arguments)
                 yield cluster
 
@@ -596,7 +616,7 @@ def kafka_session(
     Session, module and class fixtures can also use it, and the reset keeps their data. With this
     fixture, `@pytest.mark.kafka` can only set `topics`.
     """
-    if not _is_exporting(request.config):
+    if not _has_kafka_env(request.config):
         with _session_cluster(request.config, kafka_session_options) as cluster:
             # Set if a running test has asked for this fixture by its name.
             getattr(request.config, "_minikafka_isolate", lambda cluster: None)(cluster)
@@ -605,23 +625,27 @@ def kafka_session(
         message = "with kafka_env, move kafka_session_options to the setting kafka_options"
         pytest.fail(f"{message}: the cluster starts before any fixture", pytrace=False)
     else:
-        yield _exported(request.config)
+        yield _kafka_env_cluster(request.config)
 
 
 @contextmanager
 def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterator[Cluster]:
     options = {**_configured_options(config), **given}
-    topics = _topics(options.pop("topics", None))
-    _check_names(options)
+    topics = _parse_topics(options.pop("topics", None))
+    _check_option_names(options)
     # `--kafka-bootstrap` replaces the cluster that the other options describe.
     needed = {name: options.get(name) for name in ("brokers", "config", "racks", "import_from")}
-    made = _existing(config, needed) or _made(_cluster_class(), options)
-    if options.get("data") is not None and not _is_existing(made):
-        raise _invalid(
+    unstarted = _existing_cluster(config, needed) or _create_cluster(_cluster_class(), options)
+    if options.get("data") is not None and not _is_existing_cluster(unstarted):
+        raise _invalid_marker_error(
             "the cluster of the session is reset after each test, so it cannot have `data`: "
             "use import_from, or the fixture kafka"
         )
-    with made as cluster, _cleaned(cluster), pytest.MonkeyPatch.context() as patch:
+    with (
+        unstarted as cluster,
+        _clean_up_if_existing(cluster),
+        pytest.MonkeyPatch.context() as patch,
+    ):
         _create_topics(cluster, topics)
         patch.setattr(config, "_minikafka_cluster", cluster, raising=False)
         patch.setattr(config, "_minikafka_pid", os.getpid(), raising=False)
@@ -641,14 +665,14 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     is_cluster = any(
         base.__module__.startswith("minikafka.cluster.") for base in type(requested).__mro__
     )
-    if is_cluster and not _is_exporting(config):
+    if is_cluster and not _has_kafka_env(config):
         cluster = requested
     elif getattr(config, "_minikafka_pid", None) not in (None, os.getpid()):
         cluster = None  # a forked test cannot call the cluster, and has not asked for it
     with ExitStack() as stack:
 
         def isolate(cluster: Cluster) -> None:
-            stack.enter_context(_isolated(request, cluster))
+            stack.enter_context(_isolate_test(request, cluster))
 
         if cluster is None:
             vars(config)["_minikafka_isolate"] = isolate
@@ -659,40 +683,40 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
 
 
 @contextmanager
-def _isolated(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None]:
+def _isolate_test(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None]:
     """Create the topics of a test's marker, and undo the changes of the test."""
     names = request.fixturenames
-    is_exporting = _is_exporting(request.config)
+    is_exporting = _has_kafka_env(request.config)
     ours = {"kafka_session", "kafka"} if is_exporting else {"kafka_session"}
-    options, topics = _marked(request.node)
+    options, topics = _read_marker(request.node)
     if "kafka_session" not in names and (
         options or ({"kafka", "async_kafka"} - ours) & {*names}
     ):
         topics = {}  # the marker is for another cluster
     elif options and "kafka" not in names:
-        raise _invalid(
+        raise _invalid_marker_error(
             f"{', '.join(options)} cannot be set for a test with kafka_session: override the "
             "fixture kafka_session_options, or use the setting kafka_options"
         )
 
-    resets = _resets(request.config, cluster)
+    resets = _resets_for(request.config, cluster)
 
     def was_used() -> object:
         # Most tests of a project have nothing to do with Kafka.
         if ours.intersection(request.fixturenames):
             return True
-        return is_exporting if _is_existing(cluster) else resets.has_changed()
+        return is_exporting if _is_existing_cluster(cluster) else resets.has_changed()
 
     wider = _wider_fixtures(request.config)
-    with resets.cleaned(was_used), _reported(request.node, cluster, was_used):
-        _create_topics(cluster, wider.without_kept(cluster, topics))
+    with resets.cleaned(was_used), _report_on_failure(request.node, cluster, was_used):
+        _create_topics(cluster, wider.without_kept_topics(cluster, topics))
         with wider.during_test(resets, topics):
             yield
 
 
-def _resets(config: pytest.Config, cluster: Cluster) -> Any:
+def _resets_for(config: pytest.Config, cluster: Cluster) -> Any:
     """Return the object that undoes the changes of tests in a shared cluster."""
-    if _is_existing(cluster):
+    if _is_existing_cluster(cluster):
         return cluster
     resets = vars(config).get("_minikafka_resets")
     if resets is None or resets.cluster is not cluster:
@@ -743,9 +767,9 @@ class _WiderFixtures:
                 self._end_keeping()
                 self._maybe_kept.update(self._marked)
 
-    def without_kept(self, cluster: Cluster, topics: _Topics) -> _Topics:
+    def without_kept_topics(self, cluster: Cluster, topics: _Topics) -> _Topics:
         """Leave out the topics of a marker that have stayed because a fixture wrote to them."""
-        if self._maybe_kept.isdisjoint(topics) or _is_existing(cluster):
+        if self._maybe_kept.isdisjoint(topics) or _is_existing_cluster(cluster):
             return topics
         self._maybe_kept.intersection_update(cluster.overview().topics)
         return {name: topics[name] for name in topics if name not in self._maybe_kept}
@@ -775,27 +799,29 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     with suppress(TypeError, ValueError, pytest.UsageError):
         _update_container_hook(early_config)
     try:
-        variables = _pairs(early_config, "kafka_env", "")
+        variables = _parse_name_value_setting(early_config, "kafka_env", "")
         has_options = bool(_setting(early_config, "kafka_options"))
     except (TypeError, pytest.UsageError):
         return
     if any(has_options or "{" in text for text in variables.values()):
-        _exported(early_config)
+        _kafka_env_cluster(early_config)
 
 
-def _is_exporting(config: pytest.Config) -> bool:
+def _has_kafka_env(config: pytest.Config) -> bool:
     return bool(_setting(config, "kafka_env"))
 
 
-def _exported(config: pytest.Config) -> Cluster:
+def _kafka_env_cluster(config: pytest.Config) -> Cluster:
     """Return the cluster of the setting `kafka_env`; the first call starts it."""
     cluster: Cluster | None = getattr(config, "_minikafka_cluster", None)
     if cluster is not None:
         return cluster
-    variables = _pairs(config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}")
-    from minikafka.cluster.runtime.system_threads import patch_may_follow
+    variables = _parse_name_value_setting(
+        config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}"
+    )
+    from minikafka.cluster.runtime.system_threads import hide_new_threads
 
-    with ExitStack() as stack, patch_may_follow():
+    with ExitStack() as stack, hide_new_threads():
         try:
             cluster = stack.enter_context(_session_cluster(config, {}))
         except (pytest.fail.Exception, pytest.skip.Exception, OSError, ValueError) as error:
@@ -805,22 +831,24 @@ def _exported(config: pytest.Config) -> Cluster:
             ) from None
         patch = stack.enter_context(pytest.MonkeyPatch.context())
         for name, text in variables.items():
-            patch.setenv(name, _filled(text, cluster))
+            patch.setenv(name, _fill_placeholders(text, cluster))
         config.add_cleanup(stack.pop_all().close)
     return cluster
 
 
-def _pairs(config: pytest.Config, setting: str, example: str) -> dict[str, str]:
+def _parse_name_value_setting(
+    config: pytest.Config, setting: str, example: str
+) -> dict[str, str]:
     """Return the lines of a setting, each of the form NAME=VALUE."""
-    found = {}
+    pairs = {}
     for line in _setting(config, setting) or ():
         name, sign, value = (part.strip() for part in str(line).partition("="))
         if not (name and sign):
             raise pytest.UsageError(
                 f"each line of {setting} must look like {example}, not {line!r}"
             )
-        found[name] = value
-    return found
+        pairs[name] = value
+    return pairs
 
 
 def _configured_options(config: pytest.Config) -> dict[str, Any]:
@@ -829,7 +857,7 @@ def _configured_options(config: pytest.Config) -> dict[str, Any]:
     import json
 
     options: dict[str, Any] = {}
-    for name, text in _pairs(config, "kafka_options", "brokers=1").items():
+    for name, text in _parse_name_value_setting(config, "kafka_options", "brokers=1").items():
         options[name] = text
         for parse in (ast.literal_eval, json.loads):
             with suppress(SyntaxError, ValueError):
@@ -837,7 +865,7 @@ def _configured_options(config: pytest.Config) -> dict[str, Any]:
     return options
 
 
-def _filled(text: str, cluster: Cluster) -> str:
+def _fill_placeholders(text: str, cluster: Cluster) -> str:
     """Return the value of a variable with the addresses of a cluster for its placeholders."""
     address = cluster.bootstrap_server
     host, _, port = address.rpartition(":")
@@ -850,16 +878,16 @@ def _filled(text: str, cluster: Cluster) -> str:
         "ca_file": lambda: cluster.ca_file,
     }
 
-    def value(found: re.Match[str]) -> str:
-        if found[1] not in values:
+    def value(match: re.Match[str]) -> str:
+        if match[1] not in values:
             known = ", ".join(f"{{{name}}}" for name in values)
             raise pytest.UsageError(
-                f"kafka_env has the unknown placeholder {found[0]}: use {known}"
+                f"kafka_env has the unknown placeholder {match[0]}: use {known}"
             )
         try:
-            return values[found[1]]()
+            return values[match[1]]()
         except (RuntimeError, ValueError, pytest.skip.Exception) as error:
-            raise pytest.UsageError(f"kafka_env cannot fill in {found[0]}: {error}") from None
+            raise pytest.UsageError(f"kafka_env cannot fill in {match[0]}: {error}") from None
 
     return re.sub(r"(?<!\$)\{(\w+)\}", value, text)
 
@@ -868,7 +896,7 @@ def _filled(text: str, cluster: Cluster) -> str:
 
 
 @contextmanager
-def _reported(
+def _report_on_failure(
     node: pytest.Item, cluster: Any, was_used: Callable[[], object] = lambda: True
 ) -> Iterator[None]:
     """Include the cluster in the report if the test fails meanwhile."""
@@ -887,13 +915,17 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     if outcome.excinfo is None and outcome.get_result().failed:
         for cluster, was_used in getattr(item, "_minikafka_clusters", ()):
             if was_used():
-                outcome.get_result().sections.append(("Kafka cluster", _described(cluster)))
+                outcome.get_result().sections.append(
+                    ("Kafka cluster", _describe_cluster(cluster))
+                )
 
 
-def _described(cluster: Any) -> str:
+def _describe_cluster(cluster: Any) -> str:
     from minikafka.cluster.waits.summary import failure_report
 
     try:
-        return str(cluster.summary()) if _is_existing(cluster) else failure_report(cluster)
+        return (
+            str(cluster.summary()) if _is_existing_cluster(cluster) else failure_report(cluster)
+        )
     except Exception as error:  # noqa: BLE001 - the failure of the test must be shown anyway
         return f"the state of the cluster is unknown: {error}"

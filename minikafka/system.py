@@ -69,7 +69,7 @@ def on_signals(
 ) -> None:
     """Call `handle` in the loop with the number of each signal, until the loop is closed."""
 
-    def outside_the_loop(number: int, _: FrameType | None) -> None:
+    def schedule_handler(number: int, _: FrameType | None) -> None:
         if loop.is_closed():
             raise KeyboardInterrupt
         loop.call_soon_threadsafe(handle, number)
@@ -78,7 +78,7 @@ def on_signals(
         try:
             loop.add_signal_handler(number, handle, number)
         except NotImplementedError:  # the loops of Windows
-            signal.signal(number, outside_the_loop)
+            signal.signal(number, schedule_handler)
 
 
 def forward_signals(loop: asyncio.AbstractEventLoop, child: subprocess.Popen[bytes]) -> None:
@@ -137,7 +137,7 @@ def set_alarm(
         return lambda: signal.setitimer(signal.ITIMER_REAL, 0)
 
 
-def how_it_ended(code: int) -> str:
+def describe_exit_code(code: int) -> str:
     """Return words for the exit code of a process, which is negative for a signal."""
     with suppress(ValueError):
         return f"killed by {signal.Signals(-code).name}"
@@ -158,12 +158,14 @@ def command_line(words: Iterable[str]) -> str:
     lines = (list2cmdline([word]) for word in words)
     # cmd.exe and PowerShell read these characters outside of quotes.
     return " ".join(
-        f'"{line}"' if '"' not in line and any(each in line for each in "&|<>^();") else line
+        f'"{line}"'
+        if '"' not in line and any(character in line for character in "&|<>^();")
+        else line
         for line in lines
     )
 
 
-def shell_word(value: str, before: str) -> str:
+def quote_for_shell(value: str, before: str) -> str:
     """Return text that the shell reads as exactly `value` when it follows the text `before`."""
     quote = _open_quote(before)
     script = (
@@ -172,7 +174,7 @@ def shell_word(value: str, before: str) -> str:
         else None
     )
     if script and not IS_WINDOWS:  # a second shell reads the quoted text again
-        value = shell_word(value, script[1])
+        value = quote_for_shell(value, script[1])
     word = command_line([value])
     if word == value or (quote and IS_WINDOWS):
         return value
@@ -239,19 +241,19 @@ def resolve_command(
     program, *arguments = command
     if IS_WINDOWS:
         here = os.path.abspath(folder or ".")
-        places = [here, *os.get_exec_path(environment)]
+        directories = [here, *os.get_exec_path(environment)]
         endings = os.environ.get("PATHEXT", ".COM;.EXE;.BAT;.CMD").lower().split(";")
         endings = [""] if program.lower().endswith(tuple(endings)) else endings
         files = (
-            os.path.join(place, program + ending)
-            for place in (places[:1] if os.path.dirname(program) else places)
+            os.path.join(directory, program + ending)
+            for directory in (directories[:1] if os.path.dirname(program) else directories)
             for ending in endings
         )
         program = next(map(os.path.normpath, filter(os.path.isfile, files)), program)
     return [program, *arguments]
 
 
-def detached() -> dict[str, Any]:
+def detached_options() -> dict[str, Any]:
     """Return the arguments of `Popen` for a process that does not get the terminal's Ctrl-C."""
     if sys.platform == "win32":
         from subprocess import CREATE_NEW_PROCESS_GROUP
@@ -261,7 +263,7 @@ def detached() -> dict[str, Any]:
         return {"start_new_session": True}
 
 
-def in_background() -> dict[str, Any]:
+def background_options() -> dict[str, Any]:
     """Return the arguments of `Popen` for a process that outlives the terminal."""
     if sys.platform == "win32":
         from subprocess import CREATE_NEW_PROCESS_GROUP, CREATE_NO_WINDOW
@@ -269,7 +271,7 @@ def in_background() -> dict[str, Any]:
         # With DETACHED_PROCESS, the launcher of a virtual environment would open a new window.
         return {"creationflags": CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW}
     else:
-        return detached()
+        return detached_options()
 
 
 # --- a process with its descendants ------------------------------------------------------------
@@ -318,7 +320,7 @@ class ProcessFamily:
         self._first: psutil.Process | None = None
 
     @staticmethod
-    def gone() -> suppress:
+    def ignore_exited() -> suppress:
         """Return a context that ignores the errors of a process that has ended or is closed to us.
 
         On Windows and macOS psutil also raises plain `OSError` for a process that is ending.
@@ -334,7 +336,7 @@ class ProcessFamily:
 
         Args:
             environment: all its variables.
-            options: of `Popen`; see also `detached`.
+            options: of `Popen`; see also `detached_options`.
 
         Raises:
             OSError: the system cannot start it.
@@ -350,7 +352,7 @@ class ProcessFamily:
         """Store the first process."""
         import psutil
 
-        with self.gone():
+        with self.ignore_exited():
             self._first = self.known[number] = psutil.Process(number)
 
     def processes(self) -> list[psutil.Process]:
@@ -361,19 +363,21 @@ class ProcessFamily:
         self._foreign.intersection_update(numbers)
         for number in numbers:
             if number not in self.known and number not in self._foreign:
-                with self.gone():
-                    self._classify(psutil.Process(number))
-        self.known = {number: each for number, each in self.known.items() if is_alive(each)}
+                with self.ignore_exited():
+                    self._track_if_member(psutil.Process(number))
+        self.known = {
+            number: process for number, process in self.known.items() if is_alive(process)
+        }
         return list(self.known.values())
 
-    def _classify(self, process: psutil.Process) -> None:
+    def _track_if_member(self, process: psutil.Process) -> None:
         parent = self.known.get(process.ppid())
         # Windows keeps the id of a parent that has ended, and soon gives it to another process.
         if parent is not None and (not IS_WINDOWS or parent.is_running()):
             self.known[process.pid] = process
             return
         if sys.platform == "linux":
-            with self.gone():
+            with self.ignore_exited():
                 if process.rlimit(_RLIMIT_LOCKS)[0] == self._number:
                     self.known[process.pid] = process
                     return
@@ -389,13 +393,15 @@ class ProcessFamily:
         On Windows the console has already sent Ctrl-C and Ctrl-Break to all of its processes.
         """
         if self._first is not None and not IS_WINDOWS:
-            with self.gone():
+            with self.ignore_exited():
                 self._first.send_signal(number)
 
-    def each(self, action: str, processes: Iterable[psutil.Process] | None = None) -> None:
+    def call_on_processes(
+        self, action: str, processes: Iterable[psutil.Process] | None = None
+    ) -> None:
         """Call `suspend`, `resume`, `terminate` or `kill` of some processes, or of all."""
         for process in self.processes() if processes is None else processes:
-            with self.gone():
+            with self.ignore_exited():
                 getattr(process, action)()
 
     def kill(self) -> None:
@@ -407,7 +413,7 @@ class ProcessFamily:
                 # leads no group, and on macOS if the group has only zombies.
                 with suppress(OSError):
                     os.killpg(self._first.pid, signal.SIGKILL)
-        self.each("kill", processes)
+        self.call_on_processes("kill", processes)
 
     def close(self) -> None:
         """Kill all processes, and wait for their end."""
@@ -420,7 +426,7 @@ class ProcessFamily:
 
 def is_alive(process: psutil.Process) -> bool:
     """Return True if a process has not ended."""
-    with ProcessFamily.gone():
+    with ProcessFamily.ignore_exited():
         # The first thread of a process can be a zombie while its other threads still run.
         return bool(
             process.is_running() and (process.status() != "zombie" or process.num_threads() > 1)
@@ -505,7 +511,7 @@ else:
         return socket.recv_fds(channel, 1, descriptors_max)[1]
 
 
-def fix_addresses() -> None:
+def disable_address_randomization() -> None:
     """Execute this process again without address randomization, if permitted (Linux).
 
     Sets of plain objects are ordered by address. `hash(None)` is an address before Python 3.12.
@@ -662,7 +668,7 @@ def hold_folder(folder: Path) -> int | None:
                 os.close(descriptor)
                 raise PermissionError(errno.EACCES, "it belongs to another user", folder)
             fcntl.flock(descriptor, fcntl.LOCK_SH)
-            if _is_at(descriptor, folder):
+            if _is_same_file(descriptor, folder):
                 return descriptor
             os.close(descriptor)
             return None
@@ -685,12 +691,12 @@ def release_folder(descriptor: int, folder: Path) -> None:
         fcntl.flock(descriptor, fcntl.LOCK_UN)
         with suppress(BlockingIOError):
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            if _is_at(descriptor, folder):
+            if _is_same_file(descriptor, folder):
                 shutil.rmtree(folder, ignore_errors=True)
         os.close(descriptor)
 
 
-def _is_at(descriptor: int, path: Path) -> bool:
+def _is_same_file(descriptor: int, path: Path) -> bool:
     with suppress(FileNotFoundError):
         return os.path.samestat(os.fstat(descriptor), path.stat())
     return False
@@ -705,7 +711,7 @@ write_buffers: Any = getattr(os, "writev", None)
 """Writes several buffers to a descriptor with one call; None on Windows."""
 
 
-def mapped_at_once(size: int) -> memoryview | None:
+def allocate_prefaulted(size: int) -> memoryview | None:
     """Return new memory of which all pages are mapped; None if the system cannot do that."""
     if sys.platform == "linux":
         with suppress(OSError):  # memory or mappings have run out
@@ -727,7 +733,7 @@ def machine_memory() -> int:
 # --- standard output ---------------------------------------------------------------------------
 
 
-def write_utf8() -> None:
+def use_utf8_output() -> None:
     """Let Windows write UTF-8 to pipes and files. Its default lacks most characters."""
     for stream in (sys.stdout, sys.stderr):
         is_default = IS_WINDOWS and not os.environ.get("PYTHONIOENCODING")

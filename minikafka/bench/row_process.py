@@ -23,7 +23,7 @@ from msgspec import DecodeError, convert, json
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.results import ExperimentRow
 from minikafka.harness.child_process import ChildProcess
-from minikafka.system import how_it_ended, interrupting_signals, on_signals
+from minikafka.system import describe_exit_code, interrupting_signals, on_signals
 
 if TYPE_CHECKING:
     from minikafka.bench.run.row_run import Progress
@@ -66,7 +66,7 @@ def run_row(
             finally:
                 process.abandon()
     if not outcome:
-        ending = how_it_ended(process.exit_code or 0)
+        ending = describe_exit_code(process.exit_code or 0)
         raise ExperimentFailed(f"the run ended early, {ending}:\n{process.tail}")
     return _decode_row(outcome)
 

@@ -25,7 +25,7 @@ from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
 from minikafka.cli.running import reduce_garbage_collection, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
-from minikafka.cluster.cluster_config import first_id, provided_config
+from minikafka.cluster.cluster_config import first_broker_id, resolve_config_providers
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
@@ -90,7 +90,7 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
         has_security=arguments.security is not None,
         variables=image.config if image else None,
     )
-    config = provided_config(config)
+    config = resolve_config_providers(config)
     node_id = _resolve_node_id(arguments, config)
     broker_listen = arguments.broker_listen
     directories = config.get("log.dirs") or config.get("log.dir") or ""
@@ -131,7 +131,7 @@ def _resolve_node_id(arguments: BrokerArguments, config: Mapping[str, str]) -> i
     if arguments.node_id is not None:
         return arguments.node_id
     if arguments.from_env:
-        return first_id(config)
+        return first_broker_id(config)
     if not (text.isascii() and text.isdecimal()):
         raise ValueError("--node-id is missing; give it, or --properties FILE with node.id")
     return int(text)
@@ -215,7 +215,7 @@ async def _discover_voters(
         if (
             cluster
             and cluster.link
-            and cluster.has_made_keys(cluster.link)
+            and cluster.has_generated_keystore(cluster.link)
             and not options.cluster_id
         ):
             raise ConfigError(
@@ -324,7 +324,7 @@ def _explain_slow_start(running: StandaloneBroker) -> None:
     voters = ",".join(
         f"{voter}@{host}:{port}" for voter, (host, port) in running.options.voters.items()
     )
-    reason = f"no controller found yet among the voters {voters}{running.why}"
+    reason = f"no controller found yet among the voters {voters}{running.registration_problem}"
     if running.node.broker.lifecycle.is_duplicate:
         timeout_s = running.node.config.broker_session_timeout_ms / 1000
         reason = (

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.cluster_config import provided_config
+from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import LISTENER_CONFIGS
 from minikafka.core.base.config_listeners import has_secured_listener
 from minikafka.core.base.config_names import unknown_configs
@@ -75,7 +75,9 @@ def broker_properties(
         both = {
             name: text for name, text in (config | {**typed}).items() if name.startswith(needed)
         }
-        resolved = {} if has_security or "listeners" in typed else provided_config(both)
+        resolved = (
+            {} if has_security or "listeners" in typed else resolve_config_providers(both)
+        )
         keeps = has_secured_listener(resolved)
         dropped = LISTENER_CONFIGS[:2] if keeps else LISTENER_CONFIGS
         config = {name: text for name, text in config.items() if name not in dropped}

@@ -18,7 +18,13 @@ from minikafka.cli.output import show_note
 from minikafka.cli.project_state import DetachedCluster, ProjectState, current_project
 from minikafka.cli.running import interrupt_on_signals, poll_until_timeout
 from minikafka.cli.up_options import UpOptions, flags_for_field
-from minikafka.system import close_locked, how_it_ended, in_background, is_private, open_locked
+from minikafka.system import (
+    background_options,
+    close_locked,
+    describe_exit_code,
+    is_private,
+    open_locked,
+)
 
 COMMAND = "minikafka up"
 _OTHER_COMMAND_S = 600.0
@@ -126,7 +132,7 @@ def _start_detached_process(state: ProjectState, options: UpOptions) -> Detached
             stdin=subprocess.PIPE,
             stdout=log,
             stderr=log,
-            **in_background(),
+            **background_options(),
         )
     try:
         assert process.stdin is not None
@@ -142,7 +148,7 @@ def _start_detached_process(state: ProjectState, options: UpOptions) -> Detached
         raise
     sys.stderr.write(state.log.read_text("utf-8", "replace"))
     if cluster is None and process.returncode <= 0:
-        ending = how_it_ended(process.returncode)
+        ending = describe_exit_code(process.returncode)
         raise CommandFailed(COMMAND, f"the cluster was stopped before it was ready ({ending})")
     return cluster or process.returncode
 

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from minikafka.system import drop_output, is_closed_pipe, write_utf8
+from minikafka.system import drop_output, is_closed_pipe, use_utf8_output
 
 # The machine or a limit of the process causes these errors, so a traceback would not help.
 _EXHAUSTED = {
@@ -54,7 +54,7 @@ def translate_errors(command: str) -> Iterator[None]:
 
 def report_failures(command: Callable[[], int]) -> int:
     """Return the exit code of a command; print an expected failure as one line."""
-    write_utf8()
+    use_utf8_output()
     try:
         code = command()
         # Otherwise Python would flush at exit, and report a full disk in its own format.

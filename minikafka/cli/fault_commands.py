@@ -16,7 +16,7 @@ from msgspec.structs import FieldInfo
 
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.parsing import parse_pairs
-from minikafka.cluster.exposed_methods import WaitCall, verb_of
+from minikafka.cluster.exposed_methods import WaitCall, command_name
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
 HTTP_SECONDS = 60.0
@@ -34,7 +34,7 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
     Args:
         common: the options `http` and `timeout`. A wait has a `timeout` of its own.
     """
-    verb = verb_of(kind.name)
+    verb = command_name(kind.name)
     is_wait = issubclass(kind, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 

@@ -48,7 +48,7 @@ class _GroupSource:
         """Return the broker that coordinates a group."""
         return self._run_in_loop(self._admin.coordinator(group_id))
 
-    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         try:
             leaders = self._run_in_loop(self._admin.leaders(topic))

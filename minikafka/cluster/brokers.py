@@ -142,7 +142,7 @@ class Brokers:
             # With the same seed, ids of topics and processes must not repeat an earlier run's.
             self.seeds = self.seeds.child(f"run-{stored.runs}")
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
-        self.first_voters = VoterSet(Voter(*each) for each in disks.items())
+        self.first_voters = VoterSet(Voter(*voter) for voter in disks.items())
 
     def set_ids(self, ids: Iterable[int]) -> None:
         """Change which brokers belong to the cluster, also for its next start."""
@@ -162,14 +162,14 @@ class Brokers:
         if isinstance(self._hosting, LocalHosting):
             await self._hosting.close()
 
-    def override(self, configs: Mapping[str, str]) -> None:
+    def override_configs(self, configs: Mapping[str, str]) -> None:
         """Change static configs of the brokers that start from now on."""
         self.given = {**self.given, **configs}
         self.configs = {
-            broker: each.with_overrides(configs) for broker, each in self.configs.items()
+            broker: config.with_overrides(configs) for broker, config in self.configs.items()
         }
 
-    def running(self, broker: int) -> Node:
+    def running_node(self, broker: int) -> Node:
         """Return the node of a broker; raise RuntimeError if it is not running."""
         node = self.nodes.get(broker)
         if node is None:
@@ -195,25 +195,25 @@ class Brokers:
         config = self.configs[broker]
         seeds = self.next_seeds(broker)
         self.starts[broker] = self.starts.get(broker, 0) + 1
-        place = self.hosting.place(broker, self.listeners)
-        node = former or self._make_node(broker, seeds, place)
+        location = self.hosting.place(broker, self.listeners)
+        node = former or self._make_node(broker, seeds, location)
         node.refuses_clients = self._refuses_clients
         try:
-            await node.within(
-                node.start_again(config, seeds, place) if former else node.start()
+            await node.run_in_context(
+                node.start_again(config, seeds, location) if former else node.start()
             )
         except BaseException as error:
             # The node's listener may be open already.
-            await node.within(node.stop(leave=False))
+            await node.run_in_context(node.stop(leave=False))
             if self.files is not None:
-                self.files.explain(broker, error)
+                self.files.raise_if_files_failed(broker, error)
             raise
         node.use_keys(self.rotated_keys.get(broker, {}))
         self.nodes[broker] = node
         self.bound_listeners[broker] = node.listeners
         if self.addresses:
             self.publish_addresses()
-        node.broker.on_change(self.changes.note)
+        node.broker.on_change(self.changes.notify)
         return node
 
     async def admit_clients(self) -> None:
@@ -225,28 +225,32 @@ class Brokers:
 
     def publish_addresses(self) -> None:
         """Set `addresses` to the present ones of the brokers with which the cluster began."""
-        found: dict[str, list[str]] = {}
+        by_listener: dict[str, list[str]] = {}
         for broker in self.first_ids:
-            for each in self.bound_listeners[broker]:
-                if each.is_advertised:
-                    shown = each.advertised
-                    found.setdefault(each.name, []).append(address_text(shown.host, shown.port))
-        self.addresses = {name: ",".join(texts) for name, texts in found.items()}
+            for listener in self.bound_listeners[broker]:
+                if listener.is_advertised:
+                    advertised = listener.advertised
+                    by_listener.setdefault(listener.name, []).append(
+                        address_text(advertised.host, advertised.port)
+                    )
+        self.addresses = {name: ",".join(texts) for name, texts in by_listener.items()}
 
     def config_of(self, broker: int, rack: str | None) -> BrokerConfig:
         """Return the config of a broker in this rack."""
         given = self.given if rack is None else {**self.given, "broker.rack": rack}
         return BrokerConfig.parse(broker, given, self.release)
 
-    def _make_node(self, broker: int, seeds: Seeds, place: BrokerLocation) -> Node:
-        listeners = self.hosting.open_ports(self.bound_listeners.get(broker, place.listeners))
+    def _make_node(self, broker: int, seeds: Seeds, location: BrokerLocation) -> Node:
+        listeners = self.hosting.open_ports(
+            self.bound_listeners.get(broker, location.listeners)
+        )
         return self.new_node(
             broker,
             self.configs[broker],
             cluster_id=self.cluster_id,
             voters=self.first_voters,
             seeds=seeds,
-            place=replace(place, listeners=listeners),
+            location=replace(location, listeners=listeners),
             traffic=self.traffic,
             connections=self.connections,
         )

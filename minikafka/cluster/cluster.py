@@ -23,12 +23,17 @@ from minikafka.cluster.admin.quotas import QuotaAdmin
 from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.admin.voters import VoterAdmin
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
-from minikafka.cluster.cluster_config import data_folder, first_id, shared_config, warn_about
+from minikafka.cluster.cluster_config import (
+    data_folder,
+    first_broker_id,
+    shared_config,
+    warn_about,
+)
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.faults.broker_faults import BrokerFaults, BrokerHandle
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.faults.request_faults import RequestFaults
-from minikafka.cluster.forwarding import of_part
+from minikafka.cluster.forwarding import forward_to_part
 from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
 from minikafka.cluster.listeners.cluster_listeners import listeners_of
 from minikafka.cluster.load_balancer import LoadBalancer
@@ -136,14 +141,14 @@ class AsyncCluster:
         hosts: Sequence[str] = (),
         data: str | os.PathLike[str] | None = None,
     ) -> None:
-        _check_numbers(brokers, racks, voters)
+        _check_broker_counts(brokers, racks, voters)
         self._registry = EmbeddedRegistry(schema_registry, host, hosts)
         self._voter_count = voters
         self._transport = one_of("transport", transport, _TRANSPORTS)
         folder = data_folder(data, is_simulated=hosting is not None)
-        self._importer = None if import_from is None else _importer(import_from, folder)
+        self._importer = None if import_from is None else _create_importer(import_from, folder)
         release = NEWEST_RELEASE if version is None else release_name(version)
-        first = first_id(config)
+        first = first_broker_id(config)
         config = shared_config(config or {})
         self._config_names = tuple(config)
         self._has_default_factor = "default.replication.factor" in config
@@ -155,14 +160,16 @@ class AsyncCluster:
             **config,
         }
         seeds = Seeds(fresh_seed() if seed is None else seed)
-        placed = dict(enumerate(racks or [None] * brokers, first))
-        self._brokers = own = Brokers(placed, given, release, seeds, hosting, folder)
-        found = listeners_of(own.configs[first], brokers, host, port, advertised_host, security)
-        self._security = SecurityPlan(own, found, config, users, self._transport)
+        rack_by_broker = dict(enumerate(racks or [None] * brokers, first))
+        self._brokers = own = Brokers(rack_by_broker, given, release, seeds, hosting, folder)
+        listeners = listeners_of(
+            own.configs[first], brokers, host, port, advertised_host, security
+        )
+        self._security = SecurityPlan(own, listeners, config, users, self._transport)
         warn_about(self._security.warnings)
-        self._add_parts(own)
+        self._create_parts(own)
 
-    def _add_parts(self, brokers: Brokers) -> None:
+    def _create_parts(self, brokers: Brokers) -> None:
         self._nodes = brokers.nodes
         self._view = brokers.view
         self._traffic = brokers.traffic
@@ -227,9 +234,9 @@ class AsyncCluster:
             if importer is not None:
                 nodes[0].broker.quorum.campaign()
             for node in nodes:
-                await node.within(node.ready(deadline))
+                await node.run_in_context(node.wait_until_ready(deadline))
             if importer is not None:
-                await importer.until_ready(self._view, self._waits)
+                await importer.wait_for_leaders(self._view, self._waits)
             if not is_new:
                 await stored_start.wait_for_replicas(brokers, self._waits)
                 await stored_start.explain_stored_state(
@@ -243,7 +250,7 @@ class AsyncCluster:
     async def _open_for_clients(self) -> None:
         """Admit clients last, because an application may already be trying to connect."""
         brokers = self._brokers
-        self._security.keep_authority()
+        self._security.save_authority()
         await self._security.create_users()
         brokers.publish_addresses()
         if brokers.before_clients is not None:
@@ -270,7 +277,7 @@ class AsyncCluster:
         """
         node = self._nodes.pop(broker, None)
         if node is not None:
-            node.hang_up()
+            node.fail_pending_calls()
 
     async def add_broker(self, rack: str | None = None) -> int:
         """Start one more broker and return its id.
@@ -292,7 +299,7 @@ class AsyncCluster:
         node = await self._brokers.start_node(broker)
         self._brokers.set_ids((*self._brokers.ids, broker))
         deadline = self._brokers.hosting.time.time() + START_TIMEOUT_S
-        await node.within(node.ready(deadline))
+        await node.run_in_context(node.wait_until_ready(deadline))
         return broker
 
     async def retire_broker(self, broker: int) -> None:
@@ -316,7 +323,7 @@ class AsyncCluster:
         self._brokers.set_ids(other for other in self._brokers.ids if other != broker)
         node = self._nodes.pop(broker, None)
         if node is not None:
-            await _stop(node)
+            await _stop_node(node)
         await ask_controller(self._view, ApiKey.UNREGISTER_BROKER, 0, {"broker_id": broker})
 
     async def close(self) -> None:
@@ -330,7 +337,7 @@ class AsyncCluster:
             stack.push_async_callback(self._brokers.close)
             for broker in sorted(self._nodes):
                 node = self._nodes.pop(broker)
-                stack.push_async_callback(_stop, node)
+                stack.push_async_callback(_stop_node, node)
 
     async def __aenter__(self) -> Self:
         await self.start()
@@ -379,7 +386,11 @@ class AsyncCluster:
     @property
     def listeners(self) -> tuple[str, ...]:
         """Names of the listeners for clients, from the config `listeners`; PLAINTEXT without it."""
-        return tuple(each.name for each in self._brokers.listeners.first if each.is_advertised)
+        return tuple(
+            listener.name
+            for listener in self._brokers.listeners.first
+            if listener.is_advertised
+        )
 
     def addresses(self, listener: str) -> str:
         """Return the addresses of one of several `listeners`, in the form of `bootstrap_servers`.
@@ -536,59 +547,59 @@ class AsyncCluster:
 
     # --- the methods of the parts --------------------------------------------------------
 
-    stop = of_part(BrokerFaults.stop)
-    crash = of_part(BrokerFaults.crash)
-    restart = of_part(BrokerFaults.restart)
-    pause = of_part(BrokerFaults.pause)
-    resume = of_part(BrokerFaults.resume)
-    isolate = of_part(BrokerFaults.isolate)
-    replace_disk = of_part(BrokerFaults.replace_disk)
-    freeze_metadata = of_part(BrokerFaults.freeze_metadata)
-    thaw_metadata = of_part(BrokerFaults.thaw_metadata)
-    rotate_certificate = of_part(BrokerFaults.rotate_certificate)
-    fail_next = of_part(RequestFaults.fail_next)
-    lose_response = of_part(RequestFaults.lose_response)
-    create_topic = of_part(TopicAdmin.create_topic)
-    delete_topic = of_part(TopicAdmin.delete_topic)
-    reassign = of_part(TopicAdmin.reassign)
-    move_leader = of_part(LeaderAdmin.move_leader)
-    coordinator = of_part(LeaderAdmin.coordinator)
-    move_coordinator = of_part(LeaderAdmin.move_coordinator)
-    compact = of_part(TopicAdmin.compact)
-    leader = of_part(checks_arguments(ClusterView.leader))
-    controller = of_part(ClusterView.controller)
-    isr = of_part(checks_arguments(ClusterView.isr))
-    describe = of_part(checks_arguments(ClusterView.describe))
-    records = of_part(checks_arguments(ClusterView.records))
-    log_bytes = of_part(checks_arguments(ClusterView.log_bytes))
-    status = of_part(ClusterView.status)
-    group = of_part(Waits.group)
-    groups = of_part(Waits.groups)
-    summary = of_part(Waits.summary)
-    wait_until = of_part(Waits.wait_until)
-    wait_for_group = of_part(Waits.wait_for_group)
-    wait_consumed = of_part(Waits.wait_consumed)
-    wait_for_records = of_part(Waits.wait_for_records)
-    wait_in_sync = of_part(Waits.wait_in_sync)
-    next_change = of_part(Waits.next_change)
-    snapshot = of_part(Snapshots.snapshot)
-    restore = of_part(Snapshots.restore)
-    add_voter = of_part(VoterAdmin.add_voter)
-    remove_voter = of_part(VoterAdmin.remove_voter)
-    allow = of_part(AclAdmin.allow)
-    deny = of_part(AclAdmin.deny)
-    set_quotas = of_part(QuotaAdmin.set_quotas)
-    subscribe_client_metrics = of_part(MetricsAdmin.subscribe_client_metrics)
-    client_metrics = of_part(MetricsAdmin.client_metrics)
-    client_settings = of_part(SecurityPlan.client_settings)
-    stop_schema_registry = of_part(EmbeddedRegistry.stop_schema_registry)
-    start_schema_registry = of_part(EmbeddedRegistry.start_schema_registry)
-    fail_schema_registry = of_part(EmbeddedRegistry.fail_schema_registry)
-    heal_schema_registry = of_part(EmbeddedRegistry.heal_schema_registry)
-    set_schema_registry_users = of_part(EmbeddedRegistry.set_schema_registry_users)
+    stop = forward_to_part(BrokerFaults.stop)
+    crash = forward_to_part(BrokerFaults.crash)
+    restart = forward_to_part(BrokerFaults.restart)
+    pause = forward_to_part(BrokerFaults.pause)
+    resume = forward_to_part(BrokerFaults.resume)
+    isolate = forward_to_part(BrokerFaults.isolate)
+    replace_disk = forward_to_part(BrokerFaults.replace_disk)
+    freeze_metadata = forward_to_part(BrokerFaults.freeze_metadata)
+    thaw_metadata = forward_to_part(BrokerFaults.thaw_metadata)
+    rotate_certificate = forward_to_part(BrokerFaults.rotate_certificate)
+    fail_next = forward_to_part(RequestFaults.fail_next)
+    lose_response = forward_to_part(RequestFaults.lose_response)
+    create_topic = forward_to_part(TopicAdmin.create_topic)
+    delete_topic = forward_to_part(TopicAdmin.delete_topic)
+    reassign = forward_to_part(TopicAdmin.reassign)
+    move_leader = forward_to_part(LeaderAdmin.move_leader)
+    coordinator = forward_to_part(LeaderAdmin.coordinator)
+    move_coordinator = forward_to_part(LeaderAdmin.move_coordinator)
+    compact = forward_to_part(TopicAdmin.compact)
+    leader = forward_to_part(checks_arguments(ClusterView.leader))
+    controller = forward_to_part(ClusterView.controller)
+    isr = forward_to_part(checks_arguments(ClusterView.isr))
+    describe = forward_to_part(checks_arguments(ClusterView.describe))
+    records = forward_to_part(checks_arguments(ClusterView.records))
+    log_bytes = forward_to_part(checks_arguments(ClusterView.log_bytes))
+    status = forward_to_part(ClusterView.status)
+    group = forward_to_part(Waits.group)
+    groups = forward_to_part(Waits.groups)
+    summary = forward_to_part(Waits.summary)
+    wait_until = forward_to_part(Waits.wait_until)
+    wait_for_group = forward_to_part(Waits.wait_for_group)
+    wait_consumed = forward_to_part(Waits.wait_consumed)
+    wait_for_records = forward_to_part(Waits.wait_for_records)
+    wait_in_sync = forward_to_part(Waits.wait_in_sync)
+    next_change = forward_to_part(Waits.next_change)
+    snapshot = forward_to_part(Snapshots.snapshot)
+    restore = forward_to_part(Snapshots.restore)
+    add_voter = forward_to_part(VoterAdmin.add_voter)
+    remove_voter = forward_to_part(VoterAdmin.remove_voter)
+    allow = forward_to_part(AclAdmin.allow)
+    deny = forward_to_part(AclAdmin.deny)
+    set_quotas = forward_to_part(QuotaAdmin.set_quotas)
+    subscribe_client_metrics = forward_to_part(MetricsAdmin.subscribe_client_metrics)
+    client_metrics = forward_to_part(MetricsAdmin.client_metrics)
+    client_settings = forward_to_part(SecurityPlan.client_settings)
+    stop_schema_registry = forward_to_part(EmbeddedRegistry.stop_schema_registry)
+    start_schema_registry = forward_to_part(EmbeddedRegistry.start_schema_registry)
+    fail_schema_registry = forward_to_part(EmbeddedRegistry.fail_schema_registry)
+    heal_schema_registry = forward_to_part(EmbeddedRegistry.heal_schema_registry)
+    set_schema_registry_users = forward_to_part(EmbeddedRegistry.set_schema_registry_users)
 
 
-def _importer(source: ImportSource, folder: str | None) -> Importer | None:
+def _create_importer(source: ImportSource, folder: str | None) -> Importer | None:
     if folder is not None:
         from minikafka.cluster.stored_start import skips_import
 
@@ -597,11 +608,11 @@ def _importer(source: ImportSource, folder: str | None) -> Importer | None:
     return Importer(source)
 
 
-async def _stop(node: Node) -> None:
-    await node.within(node.stop(leave=False))
+async def _stop_node(node: Node) -> None:
+    await node.run_in_context(node.stop(leave=False))
 
 
-def _check_numbers(brokers: int, racks: Sequence[str] | None, voters: int | None) -> None:
+def _check_broker_counts(brokers: int, racks: Sequence[str] | None, voters: int | None) -> None:
     if brokers < 1:
         raise ValueError(f"brokers must be at least 1, not {brokers}")
     if racks is not None and len(racks) != brokers:

@@ -18,25 +18,29 @@ from minikafka.system import expand_home
 _OF_ONE_BROKER = ("node.id", "broker.id")
 
 
-def first_id(given: Mapping[str, ConfigInput] | None) -> int:
+def first_broker_id(given: Mapping[str, ConfigInput] | None) -> int:
     """Return the id of a cluster's first broker: `node.id` or `broker.id`, or else 1.
 
     Raises:
         ConfigError: an id is invalid, or the two differ.
 
-    >>> first_id({"node.id": 0}), first_id({"broker.id": -1})
+    >>> first_broker_id({"node.id": 0}), first_broker_id({"broker.id": -1})
     (0, 1)
     """
     if not given or not any(name in given for name in _OF_ONE_BROKER):
         return 1
-    texts = provided_config({name: config_text(value) for name, value in given.items()})
+    texts = resolve_config_providers(
+        {name: config_text(value) for name, value in given.items()}
+    )
     ids = [BROKER_KEYS[name].parse(texts.get(name)) for name in _OF_ONE_BROKER]
-    found = [each for each in ids if isinstance(each, int) and each != -1]
-    if len(found) == 2 and found[0] != found[1]:
+    given_ids = [
+        broker_id for broker_id in ids if isinstance(broker_id, int) and broker_id != -1
+    ]
+    if len(given_ids) == 2 and given_ids[0] != given_ids[1]:
         raise ConfigError("You must set `node.id` to the same value as `broker.id`.")
-    if found and found[0] < 0:
-        raise ConfigError(f"broker.id must be at least 0, not {found[0]}")
-    return found[0] if found else 1
+    if given_ids and given_ids[0] < 0:
+        raise ConfigError(f"broker.id must be at least 0, not {given_ids[0]}")
+    return given_ids[0] if given_ids else 1
 
 
 def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> str | None:
@@ -51,14 +55,16 @@ def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> s
 def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     """Return the configs that apply to every broker, and warn about unknown names.
 
-    The id of the first broker is left out; `first_id` returns it.
+    The id of the first broker is left out; `first_broker_id` returns it.
 
     Raises:
         ConfigError: a placeholder of a config provider has no value.
     """
     given = {name: value for name, value in given.items() if name not in _OF_ONE_BROKER}
     if any("${" in value for value in given.values() if isinstance(value, str)):
-        given = provided_config({name: config_text(value) for name, value in given.items()})
+        given = resolve_config_providers(
+            {name: config_text(value) for name, value in given.items()}
+        )
     if any(name not in BROKER_KEYS for name in given):
         from minikafka.core.base.config_names import unknown_configs
 
@@ -69,7 +75,7 @@ def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     return dict(given)
 
 
-def provided_config(given: Mapping[str, str]) -> dict[str, str]:
+def resolve_config_providers(given: Mapping[str, str]) -> dict[str, str]:
     """Return the configs of a broker with the values of their config providers.
 
     Raises:
@@ -77,19 +83,19 @@ def provided_config(given: Mapping[str, str]) -> dict[str, str]:
     """
     if not any("${" in text for text in given.values()):
         return dict(given)
-    from minikafka.cluster.security.config_providers import with_provided
+    from minikafka.cluster.security.config_providers import resolve_placeholders
     from minikafka.core.base.config_names import is_broker_config
 
-    return with_provided(given, os.environ, is_broker_config)
+    return resolve_placeholders(given, os.environ, is_broker_config)
 
 
 def warn_about(problems: Iterable[str]) -> None:
     """Give a `ConfigWarning` for each line, at the line that called minikafka."""
     for line in problems:
-        warnings.warn(line, ConfigWarning, stacklevel=callers_level())
+        warnings.warn(line, ConfigWarning, stacklevel=caller_stacklevel())
 
 
-def callers_level() -> int:
+def caller_stacklevel() -> int:
     """Return the `stacklevel` at which a warning names the line that called minikafka."""
     frame, level = sys._getframe(1), 1  # noqa: SLF001 - of Python
     while frame.f_back is not None and frame.f_globals["__name__"].startswith("minikafka."):

@@ -100,10 +100,10 @@ CLUSTER_CALLS: tuple[type[Fault], ...] = (AddBroker, RetireBroker)
 WAIT_CALLS: tuple[type[Fault], ...] = (WaitForGroup, WaitConsumed, WaitForRecords, WaitInSync)
 
 
-def verb_of(method: str) -> str:
+def command_name(method: str) -> str:
     """Return the last word of a method's route, which is also its command.
 
-    >>> verb_of("set_link"), verb_of("wait_for_group")
+    >>> command_name("set_link"), command_name("wait_for_group")
     ('set-link', 'for-group')
     """
     return method.replace("_", "-").removeprefix("wait-")

@@ -22,17 +22,21 @@ class LoadBalancer:
             raise RuntimeError("the cluster is closed: create a new one")
         if self._address is None:
             listeners = self._brokers.listeners.first
-            index = next(n for n, each in enumerate(listeners) if each.is_advertised)
+            index = next(n for n, listener in enumerate(listeners) if listener.is_advertised)
             self._address = self._brokers.hosting.balance(
-                listeners[index], index, lambda: self._choose(index)
+                listeners[index], index, lambda: self._next_healthy_node(index)
             )
         return self._address
 
-    def _choose(self, index: int) -> Node | None:
+    def _next_healthy_node(self, index: int) -> Node | None:
         """Return the next broker that would pass a health check by TCP, as a paused one does."""
         nodes = self._brokers.nodes
-        healthy = [each for each in nodes if nodes[each].client_servers[index].is_accepting]
+        healthy = [
+            broker for broker in nodes if nodes[broker].client_servers[index].is_accepting
+        ]
         if not healthy:
             return None
-        self._last = min((each for each in healthy if each > self._last), default=min(healthy))
+        self._last = min(
+            (broker for broker in healthy if broker > self._last), default=min(healthy)
+        )
         return nodes[self._last]

@@ -61,7 +61,7 @@ async def call_controller(view: ClusterView, key: ApiKey, version: int, request:
         broker = _forwarding_broker(view)
         if broker is not None:
             response = await call(view, broker, key, version, request)
-            await _wait_applied(view)
+            await _wait_for_metadata_delay(view)
             return response
         await pause(next(iter(view.nodes.values())).time, _ELECTION_POLL_S)
     raise KafkaError(
@@ -70,7 +70,7 @@ async def call_controller(view: ClusterView, key: ApiKey, version: int, request:
     )
 
 
-async def _wait_applied(view: ClusterView) -> None:
+async def _wait_for_metadata_delay(view: ClusterView) -> None:
     """Wait out `metadata.apply.delay.ms`, so that the caller finds its change in the view."""
     delays = [
         (node.broker.config.metadata_apply_delay_ms, node.time) for node in view.nodes.values()

@@ -97,12 +97,12 @@ def overview_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overv
     topics = {}
     for name in names:
         assert image is not None
-        topics[name] = yield from _topic(view, image, name)
+        topics[name] = yield from _topic_state(view, image, name)
     return Overview(
         cluster_id=brokers.cluster_id,
         controller=view.controller(),
         metadata_offset=-1 if image is None else image.offset,
-        brokers=tuple(_broker(view, image, broker) for broker in sorted(brokers.ids)),
+        brokers=tuple(_broker_state(view, image, broker) for broker in sorted(brokers.ids)),
         topics=topics,
         timestamp_ms=timestamp_ms,
     )
@@ -117,10 +117,10 @@ def partition_states(view: ClusterView) -> Iterator[tuple[PartitionState, Mappin
     if view.nodes:
         image = view.image()
         for name in sorted(image.topics):
-            yield from _partitions(view, image, name)
+            yield from _partitions_with_sizes(view, image, name)
 
 
-def _partitions(
+def _partitions_with_sizes(
     view: ClusterView, image: MetadataImage, name: str
 ) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
     for number, partition in enumerate(image.topics[name].partitions):
@@ -129,7 +129,7 @@ def _partitions(
         yield partition_state(name, number, partition, logs), sizes
 
 
-def _broker(view: ClusterView, image: MetadataImage | None, broker: int) -> BrokerState:
+def _broker_state(view: ClusterView, image: MetadataImage | None, broker: int) -> BrokerState:
     node = view.nodes.get(broker)
     condition: BrokerCondition = "down"
     if node is not None:
@@ -147,17 +147,17 @@ def _broker(view: ClusterView, image: MetadataImage | None, broker: int) -> Brok
     )
 
 
-def _topic(view: ClusterView, image: MetadataImage, name: str) -> Steps[TopicState]:
-    found = []
-    for each in _partitions(view, image, name):
-        found.append(each)
-        if len(found) % _PARTITIONS_AT_ONCE == 0:
+def _topic_state(view: ClusterView, image: MetadataImage, name: str) -> Steps[TopicState]:
+    partitions = []
+    for partition in _partitions_with_sizes(view, image, name):
+        partitions.append(partition)
+        if len(partitions) % _PARTITIONS_AT_ONCE == 0:
             yield
     return TopicState(
         name=name,
         topic_id=str(image.topics[name].topic_id),
         internal=is_internal_topic(name),
         config=dict(sorted(image.topic_overrides(name).items())),
-        partitions=tuple(state for state, _ in found),
-        log_bytes=tuple(sizes for _, sizes in found),
+        partitions=tuple(state for state, _ in partitions),
+        log_bytes=tuple(sizes for _, sizes in partitions),
     )

@@ -1,6 +1,6 @@
 """Waits for a condition on a cluster: brokers wake the waiter after each change.
 
-`Changes.note` is the callback that brokers run after a change. `Attempts` calls the condition and
+`Changes.notify` is the callback that brokers run after a change. `Attempts` calls the condition and
 keeps the last error for the message; it is the same for blocking and for asynchronous waits.
 `Pace` spaces the checks out, so that a wait does not slow down the work that it waits for.
 """
@@ -83,13 +83,13 @@ class Changes:
         self._processor_time = processor_time
         self._waiters: list[asyncio.Future[None]] = []
 
-    def note(self) -> None:
+    def notify(self) -> None:
         """Wake all waiters; cheap if there are none."""
         if self._waiters:
             waiters = self._waiters
             self._waiters = []
             for waiter in waiters:
-                _settle(waiter)
+                _wake_waiter(waiter)
 
     async def wait(self, timeout_s: float, time: TimeSource | None = None) -> None:
         """Sleep until the next change, for `timeout_s` or some milliseconds at most.
@@ -99,7 +99,7 @@ class Changes:
         loop = asyncio.get_running_loop()
         waiter: asyncio.Future[None] = loop.create_future()
         self._waiters.append(waiter)
-        timer = (time or loop).call_later(min(timeout_s, _RECHECK_S), _settle, waiter)
+        timer = (time or loop).call_later(min(timeout_s, _RECHECK_S), _wake_waiter, waiter)
         try:
             await waiter
         finally:
@@ -113,7 +113,7 @@ class Changes:
             await asyncio.sleep(0)
         elif attempts.rest_s:
             rested: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-            timer = time.call_later(min(attempts.rest_s, attempts.left_s), _settle, rested)
+            timer = time.call_later(min(attempts.rest_s, attempts.left_s), _wake_waiter, rested)
             try:
                 await rested
             finally:
@@ -221,16 +221,16 @@ class Countdown:
         self._time = time
         self._began = time.time()
         self._passed = 0.0
-        self._timer = time.call_later(seconds, self._end, seconds)
+        self._timer = time.call_later(seconds, self._expire, seconds)
 
-    def _end(self, seconds: float) -> None:
+    def _expire(self, seconds: float) -> None:
         self._passed = seconds
 
     def update(self) -> None:
         """Read the clock. Only the thread of the event loop may call this."""
         self._passed = max(self._passed, self._time.time() - self._began)
 
-    def passed(self) -> float:
+    def elapsed_s(self) -> float:
         """Return the seconds up to the last `update`, or to the end. Any thread may call this."""
         return self._passed
 
@@ -250,7 +250,7 @@ def is_temporary(error: KafkaError | ConnectionLost) -> bool:
     )
 
 
-def waited_in_loop(error: TimeoutError) -> TimeoutError:
+def add_blocked_loop_hint(error: TimeoutError) -> TimeoutError:
     """Return the error of a blocking wait, with a hint if the wait blocked an event loop."""
     try:
         asyncio.get_running_loop()
@@ -260,7 +260,7 @@ def waited_in_loop(error: TimeoutError) -> TimeoutError:
     return TimeoutError(f"{first}\n{_IN_LOOP}\n{rest}")
 
 
-def _settle(waiter: asyncio.Future[None]) -> None:
+def _wake_waiter(waiter: asyncio.Future[None]) -> None:
     if not waiter.done():
         waiter.set_result(None)
 

@@ -31,8 +31,8 @@ def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
     return replace(
         listeners,
         first=tuple(
-            replace(each, protocol=plain.get(each.protocol, each.protocol))
-            for each in listeners.first
+            replace(listener, protocol=plain.get(listener.protocol, listener.protocol))
+            for listener in listeners.first
         ),
     )
 
@@ -73,7 +73,7 @@ class SecurityPlan:
             link = secured_controller_listener(first.explicit, listeners.first[0].host)
         brokers.listeners = listeners
         is_plain = link is None and all(
-            each.protocol == "PLAINTEXT" for each in listeners.first
+            listener.protocol == "PLAINTEXT" for listener in listeners.first
         )
         if is_plain and users is None and not concerns_security(given):
             return
@@ -85,7 +85,7 @@ class SecurityPlan:
             listeners.first,
             texts,
             users,
-            self._certificates(),
+            self._certificate_source(),
             link=link,
             release=brokers.release,
         )
@@ -100,10 +100,10 @@ class SecurityPlan:
             from minikafka.cluster.security.secured_node import SecuredNode
 
             self._security = security
-            brokers.override(security.configs)
+            brokers.override_configs(security.configs)
             brokers.new_node = partial(SecuredNode, security)
 
-    def _certificates(self) -> Callable[[], RunCertificates] | None:
+    def _certificate_source(self) -> Callable[[], RunCertificates] | None:
         """Return the source of certificates that clients still trust after a start with `data`."""
         data = self._brokers.data
         if data is None:
@@ -118,10 +118,10 @@ class SecurityPlan:
         )
         return self._kept.open
 
-    def keep_authority(self) -> None:
+    def save_authority(self) -> None:
         """Store the certificate authority in the folder `data`, if the cluster has both."""
         if self._kept is not None:
-            self._kept.keep()
+            self._kept.save_authority()
 
     def close(self) -> None:
         """Remove the keys of a cluster with `data` from the folder for temporary files."""
@@ -139,7 +139,7 @@ class SecurityPlan:
             return None
         from minikafka.cluster.client.inter_broker import LinkOpener
 
-        return LinkOpener(self._security).stream
+        return LinkOpener(self._security).open_stream
 
     async def create_users(self) -> None:
         """Store the credentials of the cluster's users in its metadata."""
@@ -168,14 +168,16 @@ class SecurityPlan:
             raise ValueError(
                 "a simulated network has no TLS: rotate certificates in a Cluster on sockets"
             )
-        listeners = [each for each in self._brokers.listeners.first if "SSL" in each.protocol]
+        listeners = [
+            listener for listener in self._brokers.listeners.first if "SSL" in listener.protocol
+        ]
         if self._security is None or not listeners:
             raise ValueError(
                 "the cluster has no TLS: create it with security='ssl' or 'sasl_ssl'"
             )
         return {
-            each.name: self._security.new_key(each, expired=expired, trusted=trusted)
-            for each in listeners
+            listener.name: self._security.new_key(listener, expired=expired, trusted=trusted)
+            for listener in listeners
         }
 
     def client_settings(
@@ -226,9 +228,11 @@ class SecurityPlan:
         return ClientAccess(servers)
 
     def _listener_named(self, name: str | None) -> ClientListener:
-        shown = [each for each in self._brokers.listeners.first if each.is_advertised]
-        for each in shown:
-            if name is None or each.name == name.upper():
-                return each
-        names = ", ".join(each.name for each in shown)
+        advertised = [
+            listener for listener in self._brokers.listeners.first if listener.is_advertised
+        ]
+        for listener in advertised:
+            if name is None or listener.name == name.upper():
+                return listener
+        names = ", ".join(listener.name for listener in advertised)
         raise ValueError(f"there is no listener {name!r}; the listeners are: {names}")

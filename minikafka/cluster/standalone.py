@@ -135,7 +135,7 @@ class StandaloneSecurity:
         self._certificates: SharedCertificates | None = None
         bound, advertised = _broker_address(options)
         link = secured_controller_listener(options.config, bound[0])
-        is_open = [each.protocol == "PLAINTEXT" for each in options.listeners] or [True]
+        is_open = [listener.protocol == "PLAINTEXT" for listener in options.listeners] or [True]
         if link is None and all(is_open) and options.users:
             raise ConfigError(
                 "--user needs a listener with SASL: add --security sasl_plaintext"
@@ -151,7 +151,9 @@ class StandaloneSecurity:
         if link is None and all(is_open) and not concerns_security(options.config):
             return
         try:
-            self._secure(options, link and replace(link, advertised_host=advertised[0]))
+            self._set_up_security(
+                options, link and replace(link, advertised_host=advertised[0])
+            )
         except BaseException as error:
             self.close()
             if isinstance(error, OSError):
@@ -159,7 +161,7 @@ class StandaloneSecurity:
                 raise ConfigError(message) from error
             raise
 
-    def _secure(self, options: StandaloneOptions, link: ClientListener | None) -> None:
+    def _set_up_security(self, options: StandaloneOptions, link: ClientListener | None) -> None:
         from minikafka.cluster.client.inter_broker import LinkOpener
         from minikafka.cluster.security.cluster_security import ClusterSecurity
         from minikafka.cluster.security.run_certificates import SharedCertificates
@@ -178,10 +180,10 @@ class StandaloneSecurity:
         self.warnings += self.cluster.warnings
         self.opener = None if link is None else LinkOpener(self.cluster)
 
-    def keep_authority(self) -> None:
+    def save_authority(self) -> None:
         """Store the certificate authority in the data directory, if the broker has both."""
         if self._certificates is not None:
-            self._certificates.keep()
+            self._certificates.save_authority()
 
     def close(self) -> None:
         """Remove the keys, as far as no other broker needs them."""
@@ -212,7 +214,7 @@ class StandaloneBroker:
         try:
             self._node = self._make_node(loop)
         except BaseException:
-            self._release()
+            self._release_keys_and_directory()
             raise
 
     def _make_node(self, loop: asyncio.AbstractEventLoop) -> Node:
@@ -234,9 +236,9 @@ class StandaloneBroker:
                 default_cluster_id=cluster_id,
             )
             cluster_id = self._directory.cluster_id
-            storage = self._directory.watched_storage(loop, self._on_failure)
+            storage = self._directory.watched_storage(loop, self._on_disk_failure)
         if options.import_from and not storage.list(""):
-            self._import(storage, config, cluster_id)
+            self._import_logs(storage, config, cluster_id)
         elif options.import_from:
             message = (
                 "nothing is imported, because %s has logs: to import again, use a new directory"
@@ -253,10 +255,10 @@ class StandaloneBroker:
             cluster_id=cluster_id,
             voters=static_voters(tuple(options.voters)),
             seeds=seeds,
-            place=self._place(loop, storage),
+            location=self._broker_location(loop, storage),
         )
 
-    def _import(self, storage: Storage, config: BrokerConfig, cluster_id: str) -> None:
+    def _import_logs(self, storage: Storage, config: BrokerConfig, cluster_id: str) -> None:
         from minikafka.cluster.importing.importing_broker import import_into
 
         options = self.options
@@ -267,11 +269,13 @@ class StandaloneBroker:
                 storage.delete(name)
             raise
 
-    def _place(self, loop: asyncio.AbstractEventLoop, storage: Storage) -> BrokerLocation:
+    def _broker_location(
+        self, loop: asyncio.AbstractEventLoop, storage: Storage
+    ) -> BrokerLocation:
         options = self.options
         listeners = options.listeners or (ClientListener(*options.listen),)
         (broker_host, broker_port), address = _broker_address(options)
-        opener = None if self.security.opener is None else self.security.opener.stream
+        opener = None if self.security.opener is None else self.security.opener.open_stream
         return BrokerLocation(
             listeners=listeners,
             network=Network(loop, "tcp", dict(options.voters), opener=opener),
@@ -299,7 +303,7 @@ class StandaloneBroker:
             return ClientAccess(self.address)
         from minikafka.cluster.security.scram_users import has_other_password
 
-        listener = next(each for each in self._node.listeners if each.is_advertised)
+        listener = next(listener for listener in self._node.listeners if listener.is_advertised)
         access = self.security.cluster.access(listener, self.address)
         image = self._node.broker.image
         if access.user and has_other_password(image, access.mechanism, *access.user):
@@ -353,9 +357,9 @@ class StandaloneBroker:
             deadline_ms = clock.monotonic_ms() + int(timeout_s * 1000)
             if not await metadata.wait_for_controller(deadline_ms):
                 raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")
-            self.security.keep_authority()
+            self.security.save_authority()
             return
-        registered = loop.create_task(self._node.ready(loop.time() + timeout_s))
+        registered = loop.create_task(self._node.wait_until_ready(loop.time() + timeout_s))
         self.failed.add_done_callback(lambda _: registered.cancel())
         try:
             await registered
@@ -363,8 +367,10 @@ class StandaloneBroker:
             self._refuse_failed_directory()
             raise
         except TimeoutError as error:
-            raise TimeoutError(f"not registered within {timeout_s:g} s{self.why}") from error
-        self.security.keep_authority()
+            raise TimeoutError(
+                f"not registered within {timeout_s:g} s{self.registration_problem}"
+            ) from error
+        self.security.save_authority()
         await self._create_users()
         for note in config_notes(self._node.broker, self.options.config):
             logger.warning("%s", note)
@@ -381,7 +387,7 @@ class StandaloneBroker:
             await create_scram_users(view, missing, Seeds(fresh_seed()).generator("scram-salt"))
 
     @property
-    def why(self) -> str:
+    def registration_problem(self) -> str:
         """The last reason why the broker could not register, after a colon, or an empty string."""
         machine = self._node.broker.quorum.machine
         if machine.survey is not None and (awaited := machine.survey.awaited(machine.voters)):
@@ -397,16 +403,16 @@ class StandaloneBroker:
         try:
             await self._node.stop()
         finally:
-            self._release()
+            self._release_keys_and_directory()
             if self.failed.done():
                 self.failed.exception()
             self.failed.cancel()
 
-    def _release(self) -> None:
+    def _release_keys_and_directory(self) -> None:
         self.security.close()
         if self._directory is not None:
             self._directory.close()
 
-    def _on_failure(self, error: OSError) -> None:
+    def _on_disk_failure(self, error: OSError) -> None:
         if not self.failed.done():
             self.failed.set_exception(error)

@@ -69,13 +69,13 @@ def expiry_notes(brokers: Collection[Broker]) -> Iterator[str]:
                     groups.add(group)
     if topics:
         yield (
-            f"retention is about to delete the old records of {_listed(topics)}. To keep them, "
+            f"retention is about to delete the old records of {_format_names(topics)}. To keep them, "
             "stop the cluster now, and start it with the config log.retention.ms=-1. A topic's "
             "own retention.ms takes precedence"
         )
     if groups:
         yield (
-            f"the old committed offsets of {_listed(groups)} expire unless the group gets a "
+            f"the old committed offsets of {_format_names(groups)} expire unless the group gets a "
             "member. To keep them, start the cluster with the config "
             f"offsets.retention.minutes={2**31 - 1}"
         )
@@ -89,7 +89,7 @@ def _has_expired(log: PartitionLog, now_ms: int) -> bool:
     return 0 <= log.config.retention_ms < age_ms
 
 
-def _listed(names: Collection[str]) -> str:
+def _format_names(names: Collection[str]) -> str:
     more = len(names) - _NAMES_MAX
     shown = ", ".join(map(repr, sorted(names)[:_NAMES_MAX]))
     return f"{shown} and {more} more" if more > 0 else shown

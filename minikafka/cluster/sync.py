@@ -16,13 +16,13 @@ from minikafka.broker.net.network import Transport
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.faults.request_faults import RequestFaults
-from minikafka.cluster.forwarding import Blocking, blocking, of_broker
+from minikafka.cluster.forwarding import Blocking, blocking, forward_with_broker_id
 from minikafka.cluster.importing.importer import ImportSource
 from minikafka.cluster.local_requests import CLIENT_ID
-from minikafka.cluster.polling import Attempts, waited_in_loop
+from minikafka.cluster.polling import Attempts, add_blocked_loop_hint
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.faults import Fault
@@ -87,7 +87,7 @@ class Cluster(Blocking):
         data: str | os.PathLike[str] | None = None,
     ) -> None:
         arguments = {
-            name: each for name, each in locals().items() if name not in ("self", "__class__")
+            name: value for name, value in locals().items() if name not in ("self", "__class__")
         }
         self._cluster = cluster = AsyncCluster(**arguments)
         super().__init__(cluster, LoopThread(cluster.start, cluster.close))
@@ -199,13 +199,13 @@ class Cluster(Blocking):
 
         The predicate runs in your thread, so it may block, and may use this cluster or a client.
         """
-        timeout = self._cluster._waits.seconds(timeout)
-        countdown = self._thread.call(self._cluster._waits.countdown, timeout)
+        timeout = self._cluster._waits.timeout_or_default(timeout)
+        countdown = self._thread.call(self._cluster._waits.start_countdown, timeout)
         # Only its calls of the cluster count, because a predicate may do the test's own work.
         attempts = Attempts(
-            holds(predicate),
+            predicate_condition(predicate),
             timeout,
-            countdown.passed,
+            countdown.elapsed_s,
             self.summary,
             lambda: self._thread.called_s,
         )
@@ -214,7 +214,7 @@ class Cluster(Blocking):
                 self._thread.run(self._cluster._waits.before_next_check(attempts, countdown))
         except TimeoutError as error:
             # Drop the inner frames, which would hide the test's own line.
-            raise waited_in_loop(error).with_traceback(None) from None
+            raise add_blocked_loop_hint(error).with_traceback(None) from None
         finally:
             if self._thread.running:
                 self._thread.call(countdown.cancel)
@@ -282,16 +282,16 @@ class SyncBroker:
         self.id = broker
         self._cluster = cluster
 
-    stop = of_broker(Cluster.stop)
-    crash = of_broker(Cluster.crash)
-    restart = of_broker(Cluster.restart)
-    pause = of_broker(Cluster.pause)
-    resume = of_broker(Cluster.resume)
-    isolate = of_broker(Cluster.isolate)
-    replace_disk = of_broker(Cluster.replace_disk)
-    freeze_metadata = of_broker(Cluster.freeze_metadata)
-    thaw_metadata = of_broker(Cluster.thaw_metadata)
-    rotate_certificate = of_broker(Cluster.rotate_certificate)
+    stop = forward_with_broker_id(Cluster.stop)
+    crash = forward_with_broker_id(Cluster.crash)
+    restart = forward_with_broker_id(Cluster.restart)
+    pause = forward_with_broker_id(Cluster.pause)
+    resume = forward_with_broker_id(Cluster.resume)
+    isolate = forward_with_broker_id(Cluster.isolate)
+    replace_disk = forward_with_broker_id(Cluster.replace_disk)
+    freeze_metadata = forward_with_broker_id(Cluster.freeze_metadata)
+    thaw_metadata = forward_with_broker_id(Cluster.thaw_metadata)
+    rotate_certificate = forward_with_broker_id(Cluster.rotate_certificate)
     start = restart
 
     def power_off(self) -> None:

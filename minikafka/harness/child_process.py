@@ -14,8 +14,8 @@ from minikafka.system import (
     EXIT_POLLS_MAX,
     POLL_S,
     ProcessFamily,
-    detached,
-    how_it_ended,
+    describe_exit_code,
+    detached_options,
     resolve_command,
 )
 
@@ -58,7 +58,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         self._on_line = on_line
         self.family = ProcessFamily()
         environment = {**os.environ, **variables, **self.family.variables}
-        self._options = {"env": environment, "cwd": folder, **detached()}
+        self._options = {"env": environment, "cwd": folder, **detached_options()}
         self._options |= self.family.options if may_detach else {}
         self._transport: asyncio.SubprocessTransport | None = None
         self._rests = dict.fromkeys(streams, b"")
@@ -145,7 +145,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         """The exit code with the last lines of `tail`, unless it is 0."""
         if self.is_running or not self.exit_code:
             return None
-        ending = how_it_ended(self.exit_code)
+        ending = describe_exit_code(self.exit_code)
         lines = self.tail.splitlines()[-3:]
         return f"{ending}; its last output: {' | '.join(lines)}" if lines else ending
 
@@ -157,11 +157,11 @@ class ChildProcess(asyncio.SubprocessProtocol):
 
     def ask_to_end(self) -> None:
         """Send SIGTERM."""
-        self.family.each("terminate")
+        self.family.call_on_processes("terminate")
 
     def pause(self, is_paused: bool) -> None:
         """Send SIGSTOP or SIGCONT."""
-        self.family.each("suspend" if is_paused else "resume")
+        self.family.call_on_processes("suspend" if is_paused else "resume")
 
     async def wait(self, timeout_s: float | None = None) -> bool:
         """Wait until `is_running` is False; return False if the time is over."""

@@ -28,7 +28,7 @@ from minikafka.cluster.exposed_methods import (
     MethodCall,
     WaitCall,
     WaitForRecords,
-    verb_of,
+    command_name,
 )
 from minikafka.cluster.internals import waits_of
 from minikafka.faults import (
@@ -105,7 +105,7 @@ def _console_actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
 
 def _build_fault_route(kind: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
-    path = verb_of(kind.name)
+    path = command_name(kind.name)
     handler = partial(_handle_fault_request, kind, {})
     fields = _build_request_struct(kind)
     if issubclass(kind, BrokerFault):

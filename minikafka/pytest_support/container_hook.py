@@ -24,7 +24,7 @@ class ContainerHook:
         sys.meta_path.insert(0, self)
         for name in _MODULES:
             if name in sys.modules:
-                self._patch(sys.modules[name])
+                self._patch_container_classes(sys.modules[name])
 
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: object = None
@@ -39,7 +39,7 @@ class ContainerHook:
 
         def execute_and_patch(module: ModuleType) -> None:
             execute(module)
-            self._patch(module)
+            self._patch_container_classes(module)
 
         vars(spec.loader)["exec_module"] = execute_and_patch
         return spec
@@ -50,7 +50,7 @@ class ContainerHook:
             sys.meta_path.remove(self)
         self._undo.close()
 
-    def _patch(self, module: ModuleType) -> None:
+    def _patch_container_classes(self, module: ModuleType) -> None:
         from minikafka.testcontainers.without_docker import WithoutDocker
 
         for container in (module.KafkaContainer, module.RedpandaContainer):

@@ -38,7 +38,9 @@ class PluginOptions:
         """Add an option, unless another plugin has it. Without `convert`, it takes no value."""
         self._defaults[flag] = attributes.get("default")
         others = [option for other in self._groups() for option in other.options]
-        if any(flag in option.names() or option.dest == _dest(flag) for option in others):
+        if any(
+            flag in option.names() or option.dest == _argparse_dest(flag) for option in others
+        ):
             return
         if convert is None:
             group.addoption(flag, action="store_true", **attributes)
@@ -55,27 +57,31 @@ class PluginOptions:
             self._parser.addini(name, description, type=kind)
             self._settings[name] = self._definitions.get(name)
 
-    def give_way(self) -> None:
+    def withdraw_on_conflict(self) -> None:
         """From now on, withdraw an option as soon as other code adds one with its name."""
         get_group = self._parser.getgroup
-        self._parser.getgroup = lambda *args, **kwargs: self._watch(get_group(*args, **kwargs))
+        self._parser.getgroup = lambda *args, **kwargs: self._intercept_addoption(
+            get_group(*args, **kwargs)
+        )
         for group in self._groups():
-            self._watch(group)
+            self._intercept_addoption(group)
 
     def validate(self, config: pytest.Config) -> None:
         """Convert the values of all options, after the command line has been parsed."""
         for flag in self._options:
             self._values[flag] = self.value(config, flag)
-            setattr(config.option, _dest(flag), self._values[flag])
+            setattr(config.option, _argparse_dest(flag), self._values[flag])
 
     def value(self, config: pytest.Config, flag: str) -> Any:
         """Return the value of an option; raise pytest.UsageError if it is invalid."""
         if flag in self._values or flag not in self._options:
             return self._values.get(flag, self._defaults[flag])
-        value = getattr(config.option, _dest(flag), None)
+        value = getattr(config.option, _argparse_dest(flag), None)
         if value is None or value is False:
             # Before the conftest.py files are loaded, only this namespace is filled.
-            value = getattr(getattr(config, "known_args_namespace", None), _dest(flag), value)
+            value = getattr(
+                getattr(config, "known_args_namespace", None), _argparse_dest(flag), value
+            )
         if not isinstance(value, str):
             return value
         if not value:
@@ -101,17 +107,17 @@ class PluginOptions:
         ]
         return [group for group in groups if group is not None]
 
-    def _watch(self, group: Any) -> Any:
+    def _intercept_addoption(self, group: Any) -> Any:
         def add_option(*flags: str, **attributes: Any) -> None:
-            taken = {attributes.get("dest"), *map(_dest, flags)}
-            for flag in [flag for flag in self._options if _dest(flag) in taken]:
-                self._withdraw(flag)
+            taken = {attributes.get("dest"), *map(_argparse_dest, flags)}
+            for flag in [flag for flag in self._options if _argparse_dest(flag) in taken]:
+                self._remove_option(flag)
             type(group).addoption(group, *flags, **attributes)
 
         group.addoption = add_option
         return group
 
-    def _withdraw(self, flag: str) -> None:
+    def _remove_option(self, flag: str) -> None:
         group, option = self._options.pop(flag)
         group.options.remove(option)
         if hasattr(group, "_arggroup"):  # since pytest 9, argparse has the option already
@@ -123,10 +129,10 @@ class PluginOptions:
             config.option,
             getattr(config, "known_args_namespace", config.option),
         ):
-            vars(namespace).pop(_dest(flag), None)
+            vars(namespace).pop(_argparse_dest(flag), None)
 
 
-def _dest(flag: str) -> str:
+def _argparse_dest(flag: str) -> str:
     return flag.lstrip("-").replace("-", "_")
 
 

@@ -30,7 +30,7 @@ class Resets:
     @contextmanager
     def cleaned(self, was_used: Callable[[], object]) -> Iterator[None]:
         """Undo the changes of a test at its end, unless `was_used()` is false."""
-        self._thread.call(self._update)
+        self._thread.call(self._update_snapshot)
         try:
             yield
         finally:
@@ -45,22 +45,22 @@ class Resets:
 
     def begin_keeping(self) -> Callable[[], None]:
         """Exempt the changes from the reset until the returned function is called."""
-        before = self._save()
+        before = self._try_snapshot()
 
-        def end() -> None:
-            after = self._save()
+        def stop_keeping() -> None:
+            after = self._try_snapshot()
             base = self._saved
             if base and before and after and base.running == before.running == after.running:
                 self._saved = with_changes(base, before, after)
 
-        return end
+        return stop_keeping
 
-    def _save(self) -> SavedCluster | None:
+    def _try_snapshot(self) -> SavedCluster | None:
         with suppress(RuntimeError):  # the test has stopped most brokers
             return self._thread.call(self._snapshots.save)
         return None
 
-    def _update(self) -> None:
+    def _update_snapshot(self) -> None:
         version = self._snapshots.version()
         if version != self._version:
             self._saved = self._snapshots.save(self._saved)

@@ -13,14 +13,14 @@ from inspect import isawaitable, iscoroutine
 from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.cluster_config import first_id
-from minikafka.cluster.faults.broker_changes import changed_broker
-from minikafka.cluster.forwarding import of_broker
+from minikafka.cluster.cluster_config import first_broker_id
+from minikafka.cluster.faults.broker_changes import apply_restart_changes
+from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import Attempts, cancel_and_wait
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
-from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
@@ -140,7 +140,7 @@ class BrokerHost:
     shut_down = stop
 
     async def _leave(self) -> None:
-        await brokers_of(self._simulation.cluster).running(self.id).shut_down()
+        await brokers_of(self._simulation.cluster).running_node(self.id).shut_down()
 
     def replace_disk(self) -> None:
         """Replace the disk of a broker that is down with an empty one.
@@ -173,7 +173,7 @@ class BrokerHost:
             SimError: the broker is up.
         """
         fault = Restart(self.id, port, version, dict(config) if config else None)
-        with changed_broker(brokers_of(self._simulation.cluster), fault):
+        with apply_restart_changes(brokers_of(self._simulation.cluster), fault):
             self.host.restart(fault)
 
     async def reboot(self, fault: Restart | None = None) -> None:
@@ -204,10 +204,10 @@ class BrokerHost:
             node.resume()  # `cluster.pause` pauses it, too
         self.host.resume()
 
-    isolate = of_broker(AsyncCluster.isolate)
-    freeze_metadata = of_broker(AsyncCluster.freeze_metadata)
-    thaw_metadata = of_broker(AsyncCluster.thaw_metadata)
-    rotate_certificate = of_broker(AsyncCluster.rotate_certificate)
+    isolate = forward_with_broker_id(AsyncCluster.isolate)
+    freeze_metadata = forward_with_broker_id(AsyncCluster.freeze_metadata)
+    thaw_metadata = forward_with_broker_id(AsyncCluster.thaw_metadata)
+    rotate_certificate = forward_with_broker_id(AsyncCluster.rotate_certificate)
 
     def clock_skew(self, seconds: float) -> None:
         """Set the wall clock ahead by some seconds, or back if negative."""
@@ -276,7 +276,7 @@ class Simulation:
                 if check_invariants
                 else None
             ),
-            BrokerConfig.parse(first_id(config), config).log_memory_max_bytes,
+            BrokerConfig.parse(first_broker_id(config), config).log_memory_max_bytes,
         )
         self.logins = Logins(self.config, self.hosting.clock)
         self.invariants.model.disk_losses = lambda broker: self.hosting.disk(broker).losses
@@ -391,7 +391,9 @@ class Simulation:
         Raises:
             TimeoutError: `predicate()` was still false; the message names what does not work.
         """
-        attempts = Attempts(holds(predicate), timeout, self.loop.time, self._waiting)
+        attempts = Attempts(
+            predicate_condition(predicate), timeout, self.loop.time, self._waiting
+        )
         while not attempts.succeeded():
             await self.sleep(_UNTIL_RECHECK_S)
 

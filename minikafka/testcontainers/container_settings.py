@@ -30,7 +30,7 @@ _CHANGES_BROKER = re.compile(
 )
 
 
-def needs_docker(what: str) -> NotImplementedError:
+def needs_docker_error(what: str) -> NotImplementedError:
     """Return the error for something that only a real container can do."""
     return NotImplementedError(
         f"{what} needs a real container, but minikafka serves this one without Docker: use the "
@@ -71,12 +71,12 @@ def script_variables(script: str) -> dict[str, str]:
         NotImplementedError: the script configures the broker in another way.
     """
     if command := _CHANGES_BROKER.search(script):
-        raise needs_docker(f"`{command[0].strip()}` in the start script")
+        raise needs_docker_error(f"`{command[0].strip()}` in the start script")
     variables = {}
     for name, text in re.findall(r"^\s*export (KAFKA_\w+)=(.*)", script, re.MULTILINE):
         # `with_host_listeners` replaces the advertised addresses.
         if "$" in text and not text.startswith("'") and name != "KAFKA_ADVERTISED_LISTENERS":
-            raise needs_docker(f"the computed value of {name} in the start script")
+            raise needs_docker_error(f"the computed value of {name} in the start script")
         variables[name] = " ".join(shlex.split(text))
     return variables
 

@@ -18,7 +18,7 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.sync import Cluster, parts_of
 from minikafka.testcontainers.container_settings import (
     broker_settings,
-    needs_docker,
+    needs_docker_error,
     release_of,
     script_variables,
     with_host_listeners,
@@ -70,7 +70,7 @@ class LocalContainer:
         self.id = self.short_id = self.name = self._root.name
         self._reserved = ExitStack()
         self._ports = {
-            _number(port): _number(given) if given else self._free_port()
+            _port_number(port): _port_number(given) if given else self._reserve_free_port()
             for port, given in ports.items()
         }
 
@@ -83,22 +83,22 @@ class LocalContainer:
 
     def host_port(self, port: int | str) -> int:
         """Return the port on this machine for an exposed port."""
-        number = _number(port)
+        number = _port_number(port)
         if number not in self._ports:
             raise ValueError(f"port {port} is not exposed: call with_exposed_ports({port})")
         if self._cluster is not None and number not in self._served:
-            raise needs_docker(f"port {port}, which is not a Kafka listener,")
+            raise needs_docker_error(f"port {port}, which is not a Kafka listener,")
         return self._ports[number]
 
     def mount(self, source: str, target: str) -> None:
         """Copy a mounted file or folder, such as a keystore, to the container's files."""
         if target.startswith(_DATA_FOLDERS) or not Path(source).exists():
             self.remove()
-            raise needs_docker(f"the volume at {target}")
+            raise needs_docker_error(f"the volume at {target}")
         if Path(source).is_dir():
-            shutil.copytree(source, self._file(target), dirs_exist_ok=True)
+            shutil.copytree(source, self._host_path(target), dirs_exist_ok=True)
         else:
-            shutil.copyfile(source, self._file(target))
+            shutil.copyfile(source, self._host_path(target))
 
     def put_archive(self, path: str, data: bytes | IO[bytes]) -> bool:
         """Store the files of a tar archive, and start the broker if one is the start script."""
@@ -106,8 +106,8 @@ class LocalContainer:
         with tarfile.open(fileobj=io.BytesIO(content)) as archive:
             for member in archive:
                 if file := archive.extractfile(member):
-                    self._file(f"{path}/{member.name}").write_bytes(file.read())
-        script = self._file(self._script_path)
+                    self._host_path(f"{path}/{member.name}").write_bytes(file.read())
+        script = self._host_path(self._script_path)
         if self._cluster is None and script.exists():
             self.launch(script.read_text("utf-8"))
         return True
@@ -142,18 +142,18 @@ class LocalContainer:
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_"):
             raise AttributeError(name)
-        raise needs_docker(f"`{name}` of the wrapped container")
+        raise needs_docker_error(f"`{name}` of the wrapped container")
 
     def _new_cluster(self, script: str) -> Cluster:
         settings = broker_settings(self._variables | script_variables(script), self._root)
-        config = with_host_listeners(settings.config, self._ports, self._serve)
+        config = with_host_listeners(settings.config, self._ports, self._map_served_port)
         cluster = Cluster(
             1,
             config,
             version=self._release,
             users=settings.users or None,
             schema_registry=self._registry_port is not None
-            and self._serve(self._registry_port),
+            and self._map_served_port(self._registry_port),
         )
         if settings.cluster_id:
             brokers_of(parts_of(cluster)[0]).cluster_id = settings.cluster_id
@@ -161,22 +161,22 @@ class LocalContainer:
         weakref.finalize(parts_of(cluster)[0], shutil.rmtree, self._root, ignore_errors=True)
         return cluster
 
-    def _serve(self, port: int) -> int:
+    def _map_served_port(self, port: int) -> int:
         self._served.add(port)
-        return self._ports.get(port) or self._free_port()
+        return self._ports.get(port) or self._reserve_free_port()
 
-    def _free_port(self) -> int:
+    def _reserve_free_port(self) -> int:
         """Reserve a port until the broker starts, because the start script needs its number."""
         reserved = self._reserved.enter_context(socket.socket())
         reserved.bind(("127.0.0.1", 0))
         return int(reserved.getsockname()[1])
 
-    def _file(self, path: str) -> Path:
+    def _host_path(self, path: str) -> Path:
         """Return the place for a file of the container, and create its folder."""
         file = self._root / posixpath.normpath(f"/{path}").lstrip("/")
         file.parent.mkdir(parents=True, exist_ok=True)
         return file
 
 
-def _number(port: int | str) -> int:
+def _port_number(port: int | str) -> int:
     return int(str(port).removesuffix("/tcp"))

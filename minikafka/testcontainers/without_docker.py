@@ -8,7 +8,7 @@ from typing import Any, NoReturn, Self
 from testcontainers.core.container import DockerContainer
 
 from minikafka.cluster.sync import Cluster
-from minikafka.testcontainers.container_settings import HOST, needs_docker
+from minikafka.testcontainers.container_settings import HOST, needs_docker_error
 from minikafka.testcontainers.local_container import LocalContainer
 
 
@@ -31,14 +31,14 @@ class WithoutDocker(DockerContainer):
     @property
     def cluster(self) -> Cluster:
         """The running `minikafka.Cluster`, with its faults, waits and records."""
-        return self._running().cluster
+        return self._running_container().cluster
 
     def start(self) -> Self:
         """Choose the ports. The broker starts when it gets the start script, as in Docker."""
         if hasattr(self, "_configure"):  # since testcontainers 4.4.1
             self._configure()
         if getattr(self, "_network", None) or self._kwargs.get("network"):
-            raise needs_docker("a Docker network")
+            raise needs_docker_error("a Docker network")
         script = getattr(self, "TC_START_SCRIPT", "")
         command = str(self._command or "")
         WithoutDocker.stop(self)
@@ -69,21 +69,21 @@ class WithoutDocker(DockerContainer):
 
     def get_exposed_port(self, port: int) -> int:
         """Return the port on this machine for a port of the container."""
-        return self._running().host_port(port)
+        return self._running_container().host_port(port)
 
     def get_docker_client(self) -> NoReturn:
         """Raise NotImplementedError, because there is no Docker client."""
-        raise needs_docker("get_docker_client()")
+        raise needs_docker_error("get_docker_client()")
 
     def get_container_info(self) -> NoReturn:
         """Raise NotImplementedError, because there is no container to inspect."""
-        raise needs_docker("get_container_info()")
+        raise needs_docker_error("get_container_info()")
 
     def exec(self, command: object) -> NoReturn:
         """Raise NotImplementedError, because there is no container to run a command in."""
-        raise needs_docker("exec()")
+        raise needs_docker_error("exec()")
 
-    def _running(self) -> LocalContainer:
+    def _running_container(self) -> LocalContainer:
         if not isinstance(self._container, LocalContainer):
             raise RuntimeError("the container is not started: call start() or use `with`")
         return self._container

@@ -100,7 +100,7 @@ async def test_unflushed_records_survive_a_kill_but_not_a_power_loss(
                 await client.produce("orders", 0, [value], acks=1)
             await cluster.crash(2, mode)  # type: ignore[arg-type]
             await cluster.restart(2)
-            storage = cluster._nodes[2]._place.storage
+            storage = cluster._nodes[2]._location.storage
             kept = storage.size("orders-0/00000000000000000000.log")
             assert (kept > 0) == (mode == "kill")
 
@@ -155,7 +155,7 @@ async def test_kill_resets_connections_but_power_loss_leaves_them_hanging() -> N
             await killed.read(1)
         first.close()
         await cluster.restart(3)
-        await cluster._nodes[3].ready(asyncio.get_running_loop().time() + PATIENCE_S)
+        await cluster._nodes[3].wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
         dark, second = await connected(cluster, 3)
         await cluster.crash(3, "power")
         second.write(API_VERSIONS)

@@ -40,7 +40,7 @@ async def test_every_listener_accepts_both_addresses_after_faults() -> None:
         assert await accepting(brokers[1]) == []
         await cluster.restart(2)
         node = brokers_of(cluster).nodes[2]
-        await node.ready(node.time.time() + 60)
+        await node.wait_until_ready(node.time.time() + 60)
         node.drop_connects()
         node.answer_connects()
         await cluster.stop_schema_registry()

@@ -34,12 +34,12 @@ async def crash(cluster: AsyncCluster, broker: int) -> None:
     """Stop a broker abruptly: close its sockets without notifying the controller."""
     node = cluster._nodes[broker]
     cluster.crashed(broker)
-    node._place.network.unregister(broker)
+    node._location.network.unregister(broker)
     for server in node._servers():
         await server.stop()
     await node.broker.stop()
     # No process that is killed has the time to say that it shut down cleanly.
-    forget_clean_shutdown(node._place.storage)
+    forget_clean_shutdown(node._location.storage)
 
 
 def whole(cluster: AsyncCluster) -> bool:

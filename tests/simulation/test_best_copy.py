@@ -68,7 +68,7 @@ async def stop_all(s, how):
     """Kill the brokers, stop them one after the other, or stop them as a whole cluster does."""
     if how == "close":
         nodes = brokers_of(s.cluster).nodes.values()
-        await asyncio.gather(*(node.within(node.stop(leave=False)) for node in nodes))
+        await asyncio.gather(*(node.run_in_context(node.stop(leave=False)) for node in nodes))
     for broker in s.brokers:
         await broker.stop() if how == "stop" else broker.crash()
 

@@ -78,7 +78,7 @@ async def compacted_state_outlives_faults(s: sim.Simulation) -> int:
 def _check(s: sim.Simulation, latest: Latest) -> int:
     compactions = 0
     for broker in s.brokers:
-        log: Any = s.cluster._view._log(broker.id, "state", 0)
+        log: Any = s.cluster._view._replica_log(broker.id, "state", 0)
         compactions += log.gaps_below > 0
         values = newest_values(log)
         for key, (offset, value) in latest.acknowledged.items():

@@ -17,7 +17,7 @@ from minikafka import system
 WAITS = "import os, time; print(os.getpid(), flush=True); time.sleep(600)"
 STARTS = f"""
 import subprocess, sys, time
-subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.detached()!r})
+subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.detached_options()!r})
 time.sleep(float(sys.argv[1]))
 """
 WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]", ""]
@@ -50,7 +50,9 @@ def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(os, "killpg", refuse, raising=False)
     family = system.ProcessFamily()
-    with family.start([sys.executable, "-c", WAITS], os.environ, **system.detached()) as first:
+    with family.start(
+        [sys.executable, "-c", WAITS], os.environ, **system.detached_options()
+    ) as first:
         family.close()
     assert first.returncode
 
@@ -62,7 +64,7 @@ def test_signal_reaches_the_first_process() -> None:
     family = system.ProcessFamily()
     with family.start([sys.executable, "-c", WAITS], os.environ) as first:
         family.send_signal(signal.SIGTERM)
-    assert system.how_it_ended(first.returncode) == "killed by SIGTERM"
+    assert system.describe_exit_code(first.returncode) == "killed by SIGTERM"
 
 
 @pytest.mark.realtime
@@ -184,7 +186,7 @@ def test_detached_process_is_tracked_only_by_the_family_that_started_it() -> Non
 def test_value_stays_one_word_inside_any_quotes(form: str) -> None:
     """The shell expands nothing in it."""
     value, (before, after) = "my 'files' $HOME \"*\" `id`", form.split("X")
-    word = before + system.shell_word(value, f"printf '%s\\n' {before}") + after
+    word = before + system.quote_for_shell(value, f"printf '%s\\n' {before}") + after
     printed = subprocess.check_output(f"printf '%s\\n' {word}", shell=True, text=True)
     assert printed.lstrip("'\"") == f"{value}\n"
 
@@ -195,5 +197,5 @@ def test_value_stays_one_word_inside_any_quotes(form: str) -> None:
 def test_value_stays_one_word_in_a_second_shell(form: str) -> None:
     """The user's quotes enclose a script here, and not a word."""
     before, after = f"sh -c {form}".split("X")
-    line = before + system.shell_word("my 'files' $HOME", before) + after
+    line = before + system.quote_for_shell("my 'files' $HOME", before) + after
     assert subprocess.check_output(line, shell=True, text=True) == "my 'files' $HOME:"

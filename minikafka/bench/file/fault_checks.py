@@ -32,7 +32,7 @@ from minikafka.bench.file.tables import (
     require_table,
     spelling_hint,
 )
-from minikafka.cluster.cluster_config import first_id
+from minikafka.cluster.cluster_config import first_broker_id
 from minikafka.core.base.placeholders import check_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CLIENTS
@@ -199,7 +199,7 @@ class _FaultChecker:
         text = str(value).strip()
         cluster = self._experiment.cluster
         if text.isdecimal() and text.isascii():
-            first = first_id(cluster.config)
+            first = first_broker_id(cluster.config)
             added = sum(
                 normalize_word(s.do) == "add_broker" and s.repeat != 0 and (s.repeat or 1)
                 for s in self._experiment.faults

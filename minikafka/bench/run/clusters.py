@@ -22,7 +22,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import config_text
 from minikafka.core.base.placeholders import expand
 from minikafka.faults import BrokerFault, Fault
-from minikafka.system import command_line, how_it_ended
+from minikafka.system import command_line, describe_exit_code
 
 _HOST = "127.0.0.1"
 
@@ -121,7 +121,7 @@ async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
     if process.exit_code:
         output = " | ".join(process.tail[-2_000:].splitlines())
         raise ExperimentFailed(
-            f"`{command}` failed with {how_it_ended(process.exit_code)}: {output}"
+            f"`{command}` failed with {describe_exit_code(process.exit_code)}: {output}"
         )
 
 

@@ -6,7 +6,7 @@ by one. So this module maps all pages of a large frame at once, if the system su
 
 from __future__ import annotations
 
-from minikafka.system import mapped_at_once
+from minikafka.system import allocate_prefaulted
 
 MAPPED_BYTES_MIN = 128 * 1024
 """The least size of a frame with a mapping of its own. The rest of its last page is unused."""
@@ -18,5 +18,5 @@ def new_memory(size: int) -> memoryview:
     Raises:
         MemoryError: there is not enough memory.
     """
-    mapped = mapped_at_once(size) if size >= MAPPED_BYTES_MIN else None
+    mapped = allocate_prefaulted(size) if size >= MAPPED_BYTES_MIN else None
     return memoryview(bytearray(size)) if mapped is None else mapped

@@ -31,11 +31,11 @@ class ProcessTree(ChildProcess):
         processes = self.family.processes()
         found: dict[int, psutil.Process] = {}
         for process in processes:
-            with ProcessFamily.gone():
+            with ProcessFamily.ignore_exited():
                 peers = (each.raddr for each in tcp_connections(process))
                 if not any(peer and peer.port in ports for peer in peers):
                     continue
-                with ProcessFamily.gone():
+                with ProcessFamily.ignore_exited():
                     while (
                         parent := self.family.known.get(process.ppid())
                     ) and parent.exe() == process.exe():
@@ -58,37 +58,37 @@ class ProcessTree(ChildProcess):
         processes = self.family.processes()
         found = {each.pid for each in self._mains}
         for process in processes:
-            with ProcessFamily.gone():
+            with ProcessFamily.ignore_exited():
                 found |= {process.pid} if process.ppid() in found else set()
         return [each for each in processes if each.pid in found or not self._mains]
 
     def kill_program(self) -> None:
         """Kill the program. A wrapper such as `tee` can still pass its last lines on."""
-        self.family.each("suspend", self._mains)
-        self.family.each("kill", self._program())
+        self.family.call_on_processes("suspend", self._mains)
+        self.family.call_on_processes("kill", self._program())
 
     def ask_to_end(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
-        self.family.each("terminate", self._mains or None)
+        self.family.call_on_processes("terminate", self._mains or None)
 
     def pause(self, is_paused: bool) -> None:
         """Freeze the program, as SIGSTOP does, or let it continue."""
         # Windows counts how often a process is suspended, and `resume` undoes one time.
         program = dict.fromkeys([*self._mains, *self._program()]) if is_paused else None
-        self.family.each("suspend" if is_paused else "resume", program)
+        self.family.call_on_processes("suspend" if is_paused else "resume", program)
 
     def processor_s(self) -> float:
         """Return the processor time of the processes that have not ended."""
         total = 0.0
         for process in self.family.processes():
-            with ProcessFamily.gone():
+            with ProcessFamily.ignore_exited():
                 total += sum(process.cpu_times()[:2])
         return total
 
     def files(self) -> Iterator[str]:
         """Yield the names of the files that the program writes to."""
         for process in self._program():
-            with ProcessFamily.gone():
+            with ProcessFamily.ignore_exited():
                 paths = written_files(process)
                 yield from (
                     os.path.basename(path) for path in paths if not _NO_SINK.search(path)
@@ -101,7 +101,7 @@ class ProcessTree(ChildProcess):
             ports: of the servers that belong to the check.
         """
         for process in self._program():
-            with ProcessFamily.gone():
+            with ProcessFamily.ignore_exited():
                 connections = tcp_connections(process)
                 own = {*ports, *(each.laddr.port for each in connections if each.laddr)}
                 for each in connections:
@@ -110,7 +110,7 @@ class ProcessTree(ChildProcess):
 
     def has_had_clients(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
-        with ProcessFamily.gone():
+        with ProcessFamily.ignore_exited():
             own = (each for process in self._program() for each in tcp_connections(process))
             ports = {each.laddr.port for each in own if each.status == psutil.CONN_LISTEN}
             return bool(ports) and any(

@@ -20,7 +20,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import address_values, expand
 from minikafka.harness.registry_client import RegistryClient
-from minikafka.system import POLL_S, shell_word
+from minikafka.system import POLL_S, quote_for_shell
 
 ADDRESS = "KAFKA_BOOTSTRAP_SERVERS"
 """The environment variable with the address of the cluster."""
@@ -202,7 +202,7 @@ class RunContext:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
         values = self.values_of(None)
         tree = self._tree(
-            expand(command, values, quote=shell_word), values, on_line, may_detach
+            expand(command, values, quote=quote_for_shell), values, on_line, may_detach
         )
         await tree.start()
         return tree

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import ask_controller, until_applied
+from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
@@ -58,7 +58,7 @@ class AclAdmin:
             ValueError: the resource has no such operation.
         """
         names = {"topic": topic, "group": group, "transactional_id": transactional_id}
-        await self._create("ALLOW", user, operation, names)
+        await self._create_acls("ALLOW", user, operation, names)
 
     async def deny(
         self,
@@ -74,9 +74,9 @@ class AclAdmin:
         This switches the authorizer on, too. To deny only this, call `allow(user, "all", …)` first.
         """
         names = {"topic": topic, "group": group, "transactional_id": transactional_id}
-        await self._create("DENY", user, operation, names)
+        await self._create_acls("DENY", user, operation, names)
 
-    async def _create(
+    async def _create_acls(
         self, permission: str, user: str, operation: str, names: dict[str, str | None]
     ) -> None:
         # Imported here because few clusters have an authorizer.
@@ -100,21 +100,21 @@ class AclAdmin:
                     Permission[permission],
                 )
             )
-        self._switch_on()
+        self._enable_authorizer()
         shape = {"creations": [dict(zip(_FIELDS, acl, strict=True)) for acl in acls]}
         view = self._brokers.view
         await ask_controller(view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results)
-        await until_applied(
+        await wait_until_applied(
             view, self._waits, lambda image: all(acl in (image.acls or ()) for acl in acls)
         )
 
-    def _switch_on(self) -> None:
+    def _enable_authorizer(self) -> None:
         """Give the brokers an authorizer, if they have none."""
         # DIVERGENCE(authorizer-without-restart): Kafka reads this config only at its start.
         brokers = self._brokers
         if not brokers.addresses:
             raise RuntimeError(NOT_STARTED)
         if not brokers.given.get(_CLASS):
-            brokers.override({_CLASS: _STANDARD})
+            brokers.override_configs({_CLASS: _STANDARD})
             for node in brokers.nodes.values():
                 node.set_authorizer({_CLASS: _STANDARD})

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.admin.controller import ask_controller, until_applied
+from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
@@ -58,12 +58,14 @@ class MetricsAdmin:
         resource = {
             "resource_type": CLIENT_METRICS_RESOURCE,
             "resource_name": name,
-            "configs": [{"name": each, "value": text} for each, text in configs.items()],
+            "configs": [{"name": key, "value": text} for key, text in configs.items()],
         }
         view = self._view
         shape = {"resources": [resource], "validate_only": False}
-        await ask_controller(view, ApiKey.ALTER_CONFIGS, 2, shape, lambda got: got.responses)
-        await until_applied(view, self._waits, lambda image: name in image.client_metrics)
+        await ask_controller(
+            view, ApiKey.ALTER_CONFIGS, 2, shape, lambda response: response.responses
+        )
+        await wait_until_applied(view, self._waits, lambda image: name in image.client_metrics)
 
     def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:
         """Return the metrics that clients have pushed, oldest first.
@@ -74,11 +76,11 @@ class MetricsAdmin:
         Args:
             client_id: only the pushes of clients with this `client.id`; the default is all.
         """
-        found = [
-            each
+        pushes = [
+            push
             for _, node in sorted(self._view.nodes.items())
             if "telemetry" in vars(node.broker)  # created by the first request
-            for each in node.broker.telemetry.pushed
-            if client_id is None or each.client_id == client_id
+            for push in node.broker.telemetry.pushed
+            if client_id is None or push.client_id == client_id
         ]
-        return sorted(found, key=lambda each: each.received_ms)
+        return sorted(pushes, key=lambda push: push.received_ms)

@@ -66,7 +66,7 @@ def local_admin(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
     return AdminClient(send, retry_s=retry_s)
 
 
-async def until_applied(
+async def wait_until_applied(
     view: ClusterView, waits: Waits, has_change: Callable[[MetadataImage], bool]
 ) -> None:
     """Wait until the metadata of each broker that the controller reaches has a change."""
@@ -83,13 +83,13 @@ def explaining_lost_majority(view: ClusterView) -> Iterator[None]:
     try:
         yield
     except KafkaError as error:
-        message = _lost_majority(view) if error.code in _WITHOUT_CONTROLLER else None
+        message = _lost_majority_message(view) if error.code in _WITHOUT_CONTROLLER else None
         if message is None:
             raise
         raise KafkaError(error.code, message) from error
 
 
-def _lost_majority(view: ClusterView) -> str | None:
+def _lost_majority_message(view: ClusterView) -> str | None:
     """Return a message with the stopped voters and the fix; None if most voters are running."""
     voters = view.voter_set()
     if voters is None:
@@ -100,10 +100,10 @@ def _lost_majority(view: ClusterView) -> str | None:
     missing = len(voters) // 2 + 1 - len(up)
     if missing <= 0:
         return None
-    found = {"up": up, "paused": paused, "down": down}
+    voters_by_state = {"up": up, "paused": paused, "down": down}
     states = [
         f"{state}: {', '.join(map(str, ids)) or 'none'}"
-        for state, ids in found.items()
+        for state, ids in voters_by_state.items()
         if ids or state == "up"
     ]
     fix = " or ".join([*["start"] * bool(down), *["resume"] * bool(paused)])

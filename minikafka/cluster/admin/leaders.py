@@ -43,10 +43,10 @@ class LeaderAdmin:
             RuntimeError: the broker is not running.
             TimeoutError: the broker did not get in sync.
         """
-        self._brokers.running(to)
+        self._brokers.running_node(to)
         self._view.partition_image(topic, partition)
         self._brokers.hosting.publish(MoveLeader(topic, partition, to))
-        await self._move(topic, partition, to)
+        await self._reassign_and_elect(topic, partition, to)
 
     async def coordinator(
         self, *, group: str | None = None, transactional_id: str | None = None
@@ -59,7 +59,7 @@ class LeaderAdmin:
             TimeoutError: there was no coordinator for 30 seconds.
             ValueError: not exactly one of both arguments is given.
         """
-        topic, partition = await self._partition_of(group, transactional_id)
+        topic, partition = await self._coordinator_partition(group, transactional_id)
         await self._waits.wait_until(
             lambda: self._view.leader(topic, partition) is not None, TIMEOUT_S
         )
@@ -76,12 +76,12 @@ class LeaderAdmin:
             RuntimeError: the broker is not running.
             ValueError: not exactly one of `group` and `transactional_id` is given.
         """
-        self._brokers.running(to)
-        topic, partition = await self._partition_of(group, transactional_id)
+        self._brokers.running_node(to)
+        topic, partition = await self._coordinator_partition(group, transactional_id)
         self._brokers.hosting.publish(MoveCoordinator(to, group, transactional_id))
-        await self._move(topic, partition, to)
+        await self._reassign_and_elect(topic, partition, to)
 
-    async def _partition_of(
+    async def _coordinator_partition(
         self, group: str | None, transactional_id: str | None
     ) -> tuple[str, int]:
         """Return the partition of a key; FindCoordinator creates its topic, as for a client."""
@@ -101,11 +101,15 @@ class LeaderAdmin:
             )
         return registry.topic, registry.partition_for(key)
 
-    async def _move(self, topic: str, partition: int, to: int) -> None:
+    async def _reassign_and_elect(self, topic: str, partition: int, to: int) -> None:
         view = self._view
-        now = view.partition_image(topic, partition)
-        others = sorted((each for each in now.replicas if each != to), key=now.leader.__ne__)
-        await self._topics.move(topic, partition, (to, *others)[: len(now.replicas)], TIMEOUT_S)
+        state = view.partition_image(topic, partition)
+        others = sorted(
+            (replica for replica in state.replicas if replica != to), key=state.leader.__ne__
+        )
+        await self._topics.move(
+            topic, partition, (to, *others)[: len(state.replicas)], TIMEOUT_S
+        )
         await self._waits.wait_until(lambda: to in view.isr(topic, partition), TIMEOUT_S)
         asked = [{"topic": topic, "partitions": [partition]}]
         shape = {"election_type": _PREFERRED, "topic_partitions": asked, "timeout": TIMEOUT_MS}
@@ -118,19 +122,19 @@ class LeaderAdmin:
                 lambda answer: (
                     answer,
                     *(
-                        each
-                        for of in answer.replica_election_results
-                        for each in of.partition_result
+                        result
+                        for topic_result in answer.replica_election_results
+                        for result in topic_result.partition_result
                     ),
                 ),
             )
         except KafkaError as error:
             if error.code != ErrorCode.ELECTION_NOT_NEEDED:
                 raise
-        place = TopicPartition(topic, partition)
+        topic_partition = TopicPartition(topic, partition)
 
         def is_applied() -> bool:
-            states = (image.partition(place) for image in view.connected_images())
+            states = (image.partition(topic_partition) for image in view.connected_images())
             return all(state is not None and state.leader == to for state in states)
 
         await self._waits.wait_until(is_applied, TIMEOUT_S)

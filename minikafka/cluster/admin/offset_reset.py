@@ -55,7 +55,8 @@ async def plan_reset(
             }
         case "shift":
             wanted = {
-                number: _committed(group, topic, number) + target.value for number in partitions
+                number: _committed_offset(group, topic, number) + target.value
+                for number in partitions
             }
     return {
         TopicPartition(topic, number): min(max(wanted[number], starts[number]), ends[number])
@@ -63,7 +64,7 @@ async def plan_reset(
     }
 
 
-def _committed(group: Group, topic: str, number: int) -> int:
+def _committed_offset(group: Group, topic: str, number: int) -> int:
     offset = group.offsets.get(TopicPartition(topic, number))
     if offset is None or offset.committed is None:
         message = f"the group has no offset in {topic}-{number} to shift; choose one"

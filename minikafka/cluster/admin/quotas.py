@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import ask_controller, until_applied
+from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
@@ -71,10 +71,10 @@ class QuotaAdmin:
         view = self._view
         shape = {"entries": [entry], "validate_only": False}
         await ask_controller(
-            view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda got: got.entries
+            view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda response: response.entries
         )
         entity = QuotaEntity(user, client_id, ip)
         wanted = {name: value for name, value in values.items() if value is not None}
-        await until_applied(
+        await wait_until_applied(
             view, self._waits, lambda image: image.client_quotas.get(entity, {}) == wanted
         )

@@ -13,7 +13,7 @@ from minikafka.cluster.admin.controller import (
     local_admin,
 )
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.views.observe import ClusterView, unknown_topic
+from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import TOPIC_KEYS, config_text
@@ -66,7 +66,7 @@ class TopicAdmin:
                 most voters are down.
             TimeoutError: the topic was created, but a partition has no leader after 30 seconds.
         """
-        self._publish(
+        self._publish_change(
             CreateTopic(name, partitions, replication_factor, dict(config or {}) or None)
         )
         if replication_factor is None:
@@ -82,12 +82,12 @@ class TopicAdmin:
         except KafkaError as error:
             if error.code == ErrorCode.INVALID_CONFIG:
                 raise KafkaError(
-                    error.code, _with_hint(error.message or "", config or {})
+                    error.code, _add_config_suggestion(error.message or "", config or {})
                 ) from None
             raise
         assert topic_id is not None, "the newest version of the response has the id"
-        ready = topic_is_ready(self._view, name, topic_id)
-        await self._waits.wait_until(ready, TIMEOUT_S)
+        is_ready = topic_is_ready(self._view, name, topic_id)
+        await self._waits.wait_until(is_ready, TIMEOUT_S)
 
     async def delete_topic(self, name: str) -> None:
         """Delete a topic and wait until the brokers that the controller reaches have applied that.
@@ -97,14 +97,14 @@ class TopicAdmin:
                 REQUEST_TIMED_OUT if most voters are down.
             TimeoutError: such a broker did not apply the deletion within 30 seconds.
         """
-        self._publish(DeleteTopic(name))
+        self._publish_change(DeleteTopic(name))
         view = self._view
         try:
             with explaining_lost_majority(view):
                 await self._admin.delete_topic(name)
         except KafkaError as error:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                raise unknown_topic(name, view.image()) from None
+                raise unknown_topic_error(name, view.image()) from None
             raise
         await self._waits.wait_until(
             lambda: all(name not in image.topics for image in view.connected_images()),
@@ -134,7 +134,7 @@ class TopicAdmin:
             TimeoutError: the move is not complete. It continues.
         """
         target = None if replicas is None else tuple(replicas)
-        self._publish(Reassign(topic, partition, target))
+        self._publish_change(Reassign(topic, partition, target))
         await self.move(topic, partition, target, timeout)
 
     async def move(
@@ -154,10 +154,16 @@ class TopicAdmin:
             shape,
             lambda answer: (
                 answer,
-                *(each for of in answer.responses for each in of.partitions),
+                *(
+                    result
+                    for topic_result in answer.responses
+                    for result in topic_result.partitions
+                ),
             ),
         )
-        await self._waits.wait_until(_is_at_rest(self._view, topic, partition), timeout)
+        await self._waits.wait_until(
+            _reassignment_is_complete(self._view, topic, partition), timeout
+        )
 
     async def compact(self, topic: str) -> None:
         """Compact the logs of a topic on all running brokers now.
@@ -174,40 +180,42 @@ class TopicAdmin:
         committed = self._view.committed_everywhere(topic)
         await self._waits.wait_until(committed, timeout=TIMEOUT_S)
         for node, partition in self._view.compacted_replicas(topic):
-            await node.within(node.broker.cleaner.compact(partition))
+            await node.run_in_context(node.broker.cleaner.compact(partition))
 
-    def _publish(self, change: TopicChange) -> None:
+    def _publish_change(self, change: TopicChange) -> None:
         if self._brokers.is_started:
             self._brokers.hosting.publish(change)
 
 
-def _is_at_rest(view: ClusterView, topic: str, partition: int) -> Callable[[], bool]:
+def _reassignment_is_complete(
+    view: ClusterView, topic: str, partition: int
+) -> Callable[[], bool]:
     """Return a predicate: True when the move is complete and the leader has applied it."""
 
-    def rests() -> bool:
+    def is_complete() -> bool:
         newest = view.partition_image(topic, partition)
         leader = view.nodes.get(newest.leader)
         if newest.adding or newest.removing or leader is None:
             return False
         return leader.broker.image.partition(TopicPartition(topic, partition)) == newest
 
-    return rests
+    return is_complete
 
 
 def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
     """Return a predicate: True when connected brokers have the topic and its leaders lead."""
 
-    def ready() -> bool:
+    def is_ready() -> bool:
         for image in view.connected_images():
             topic = image.topics.get(name)
             if topic is None or topic.topic_id != topic_id:
                 return False
-        return all(_leads(view, name, number) for number in view.partitions(name))
+        return all(_has_active_leader(view, name, number) for number in view.partitions(name))
 
-    return ready
+    return is_ready
 
 
-def _with_hint(message: str, config: Iterable[str]) -> str:
+def _add_config_suggestion(message: str, config: Iterable[str]) -> str:
     """Add the closest config name to Kafka's message about an unknown config."""
     from minikafka.core.base.config_names import nearest_topic_config  # only for an error
 
@@ -218,7 +226,7 @@ def _with_hint(message: str, config: Iterable[str]) -> str:
     return message
 
 
-def _leads(view: ClusterView, topic: str, number: int) -> bool:
+def _has_active_leader(view: ClusterView, topic: str, number: int) -> bool:
     leader = view.leader(topic, number)
     if leader is None or leader not in view.nodes:
         return False

@@ -24,8 +24,8 @@ class VoterAdmin:
     @property
     def voter_set(self) -> VoterSet:
         """The voters with their disks, from the broker with the newest metadata."""
-        found = self._view.voter_set()
-        return self._brokers.first_voters if found is None else found
+        current = self._view.voter_set()
+        return self._brokers.first_voters if current is None else current
 
     async def add_voter(self, broker: int) -> None:
         """Give a running broker a vote in the metadata quorum.

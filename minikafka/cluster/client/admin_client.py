@@ -67,8 +67,10 @@ class AdminClient:
                 code = (
                     error.code if isinstance(error, KafkaError) else ErrorCode.NETWORK_EXCEPTION
                 )
-                may_pass = is_temporary(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-                if not (may_pass or code == also) or loop.time() >= deadline:
+                is_retriable = (
+                    is_temporary(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                )
+                if not (is_retriable or code == also) or loop.time() >= deadline:
                     raise
             await asyncio.sleep(RETRY_S)
 
@@ -102,7 +104,7 @@ class AdminClient:
             }
         shape: Shape = {"topics": [topic], "timeout": self._timeout_ms}
         response = await self._send(None, ApiKey.CREATE_TOPICS, shape, None)
-        _check_all(response.topics)
+        _raise_first_error(response.topics)
         topic_id: UUID | None = optional(response.topics[0], "topic_id", None)
         return topic_id
 
@@ -113,7 +115,9 @@ class AdminClient:
             "topic_names": [name],
             "timeout": self._timeout_ms,
         }
-        _check_all((await self._send(None, ApiKey.DELETE_TOPICS, shape, None)).responses)
+        _raise_first_error(
+            (await self._send(None, ApiKey.DELETE_TOPICS, shape, None)).responses
+        )
 
     async def add_partitions(
         self, topic: str, total: int, *, validate_only: bool = False
@@ -124,14 +128,16 @@ class AdminClient:
             "timeout": self._timeout_ms,
             "validate_only": validate_only,
         }
-        _check_all((await self._send(None, ApiKey.CREATE_PARTITIONS, shape, None)).results)
+        _raise_first_error(
+            (await self._send(None, ApiKey.CREATE_PARTITIONS, shape, None)).results
+        )
 
     async def leaders(self, topic: str) -> dict[int, int]:
         """Return the leader of each partition; -1 if a partition has none."""
-        partitions = (await self._metadata(topic)).partitions
+        partitions = (await self._topic_metadata(topic)).partitions
         return dict(sorted((entry.partition_index, entry.leader_id) for entry in partitions))
 
-    async def _metadata(self, topic: str) -> Any:
+    async def _topic_metadata(self, topic: str) -> Any:
         shape: Shape = {
             "topics": [{"name": topic, "topic_id": None}],
             "allow_auto_topic_creation": False,
@@ -140,7 +146,7 @@ class AdminClient:
         check(metadata.error_code, f"topic {topic!r}")
         return metadata
 
-    async def _by_leader(
+    async def _partitions_by_leader(
         self, topic: str, partitions: Collection[int] | None = None
     ) -> dict[int, list[int]]:
         led: dict[int, list[int]] = {}
@@ -160,7 +166,9 @@ class AdminClient:
 
         async def ask_leaders() -> dict[int, int]:
             offsets: dict[int, int] = {}
-            for leader, numbers in (await self._by_leader(topic, partitions)).items():
+            for leader, numbers in (
+                await self._partitions_by_leader(topic, partitions)
+            ).items():
                 wanted = [
                     {
                         "partition_index": number,
@@ -174,7 +182,7 @@ class AdminClient:
                     "topics": [{"name": topic, "partitions": wanted}],
                 }
                 (result,) = (await self._send(leader, ApiKey.LIST_OFFSETS, shape, None)).topics
-                _check_all(result.partitions)
+                _raise_first_error(result.partitions)
                 offsets |= {entry.partition_index: entry.offset for entry in result.partitions}
             return offsets
 
@@ -186,7 +194,7 @@ class AdminClient:
         Kafka deletes records only if `cleanup.policy` includes `delete`, so a compacted topic has
         that policy for the duration of this call.
         """
-        if (await self._metadata(topic)).is_internal or topic == "_schemas":
+        if (await self._topic_metadata(topic)).is_internal or topic == "_schemas":
             message = (
                 f"{topic} holds the state of the cluster or its registry, and cannot be emptied"
             )
@@ -206,9 +214,9 @@ class AdminClient:
             await self.alter_configs(topic, {_POLICY: "compact,delete"})
             await delete()
         finally:
-            await self._restore_policy(topic, former)
+            await self._restore_cleanup_policy(topic, former)
 
-    async def _restore_policy(self, topic: str, policy: str | None) -> None:
+    async def _restore_cleanup_policy(self, topic: str, policy: str | None) -> None:
         try:
             await self.alter_configs(topic, {_POLICY: policy})
         except (KafkaError, ConnectionLost) as error:
@@ -218,28 +226,30 @@ class AdminClient:
             raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, message) from error
 
     async def _delete_records(self, topic: str) -> None:
-        for leader, numbers in (await self._by_leader(topic)).items():
+        for leader, numbers in (await self._partitions_by_leader(topic)).items():
             partitions = [{"partition_index": number, "offset": LATEST} for number in numbers]
             shape: Shape = {
                 "topics": [{"name": topic, "partitions": partitions}],
                 "timeout": self._timeout_ms,
             }
             (result,) = (await self._send(leader, ApiKey.DELETE_RECORDS, shape, None)).topics
-            _check_all(result.partitions)
+            _raise_first_error(result.partitions)
 
     # --- configs -----------------------------------------------------------------------------
 
-    async def describe_configs(self, of: str | int) -> list[Any]:
+    async def describe_configs(self, topic_or_broker: str | int) -> list[Any]:
         """Return the config entries of a topic, or of the broker with an id, ordered by name."""
-        broker, resource = _resource(of)
+        broker, resource = _config_resource(topic_or_broker)
         shape: Shape = {"resources": [{**resource, "configuration_keys": None}]}
         response = await self._send(broker, ApiKey.DESCRIBE_CONFIGS, shape, None)
-        _check_all(response.results)
+        _raise_first_error(response.results)
         return sorted(response.results[0].configs, key=lambda entry: str(entry.name))
 
-    async def alter_configs(self, of: str | int, changes: Mapping[str, str | None]) -> None:
+    async def alter_configs(
+        self, topic_or_broker: str | int, changes: Mapping[str, str | None]
+    ) -> None:
         """Set configs of a topic or a broker. The value None restores the default."""
-        broker, resource = _resource(of)
+        broker, resource = _config_resource(topic_or_broker)
         configs = [
             {
                 "name": name,
@@ -252,7 +262,7 @@ class AdminClient:
 
         async def alter() -> None:
             response = await self._send(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape, None)
-            _check_all(response.responses)
+            _raise_first_error(response.responses)
 
         await self.retrying(alter)
 
@@ -263,7 +273,7 @@ class AdminClient:
         shape: Shape = {"key_type": 0, "key": group, "coordinator_keys": [group]}
         response = await self._send(None, ApiKey.FIND_COORDINATOR, shape, None)
         results = optional(response, "coordinators", [response])
-        _check_all(results)
+        _raise_first_error(results)
         return int(results[0].node_id)
 
     async def group_names(self, broker: int) -> list[str]:
@@ -296,7 +306,7 @@ class AdminClient:
             broker = await self.coordinator(group)
             response = await self._send(broker, ApiKey.OFFSET_COMMIT, shape, _COMMIT_BY_NAME)
             for topic in response.topics:
-                _check_all(topic.partitions)
+                _raise_first_error(topic.partitions)
 
         await self.retrying(commit)
 
@@ -316,13 +326,16 @@ class AdminClient:
         await self.retrying(delete)
 
 
-def _resource(of: str | int) -> tuple[int | None, Shape]:
+def _config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:
     """Return the broker to ask about the configs of a topic or a broker, and the resource."""
-    if isinstance(of, str):
-        return None, {"resource_type": _TOPIC_RESOURCE, "resource_name": of}
-    return of, {"resource_type": _BROKER_RESOURCE, "resource_name": str(of)}
+    if isinstance(topic_or_broker, str):
+        return None, {"resource_type": _TOPIC_RESOURCE, "resource_name": topic_or_broker}
+    return topic_or_broker, {
+        "resource_type": _BROKER_RESOURCE,
+        "resource_name": str(topic_or_broker),
+    }
 
 
-def _check_all(results: Iterable[Any]) -> None:
+def _raise_first_error(results: Iterable[Any]) -> None:
     for result in results:
         check(result.error_code, optional(result, "error_message", None))

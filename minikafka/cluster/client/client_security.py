@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.cluster.security.config_providers import with_provided
+from minikafka.cluster.security.config_providers import resolve_placeholders
 from minikafka.cluster.security.java_options import java_configs, read_jaas_file
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
@@ -60,7 +60,9 @@ class ClientSecurity:
     """
 
     def __init__(self, settings: Mapping[str, str]) -> None:
-        settings = with_provided(settings, os.environ, lambda name: name.startswith(_READ))
+        settings = resolve_placeholders(
+            settings, os.environ, lambda name: name.startswith(_READ)
+        )
         protocol = settings.get("security.protocol", "PLAINTEXT").strip().upper()
         if protocol not in _PROTOCOLS:
             known = ", ".join(_PROTOCOLS)
@@ -72,7 +74,7 @@ class ClientSecurity:
         self._login: ClientLogin | None = None
         self._user: tuple[str, str] | None = None
         if protocol.startswith("SASL_"):
-            self._login, self._user = _login(settings)
+            self._login, self._user = _parse_login(settings)
         if protocol.endswith("SSL"):
             from minikafka.broker.net.tls.client_context import client_context
 
@@ -118,7 +120,7 @@ class ClientSecurity:
         return Path(location or "").absolute()
 
 
-def _login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
+def _parse_login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
     """Return the login, and its name and password."""
     known = ", ".join(MECHANISMS)
     given = settings.get("sasl.mechanism")
@@ -129,14 +131,14 @@ def _login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
     if mechanism not in MECHANISMS:
         raise ConfigError(f"sasl.mechanism must be one of {known}, not {given!r}")
     needed = module_name(mechanism)
-    module = _module(settings, needed)
+    module = _find_login_module(settings, needed)
     # As in Kafka, the module of SCRAM also works for PLAIN.
     if module.name != needed and (mechanism, module.name) != ("PLAIN", SCRAM_MODULE):
         raise ConfigError(
             f"sasl.jaas.config must begin with {needed} for {mechanism}, not {module.name}"
         )
     if mechanism == _OAUTH:
-        return _unsigned_login(module), (module.options[_SUBJECT], "")
+        return _unsigned_oauth_login(module), (module.options[_SUBJECT], "")
     for name in ("username", "password"):
         if not module.options.get(name):
             raise ConfigError(f'sasl.jaas.config has no {name}; add {name}="..." before the ;')
@@ -145,7 +147,7 @@ def _login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
     return password_login(mechanism, *user, by_token=by_token), user
 
 
-def _module(settings: Mapping[str, str], needed: str) -> LoginModule:
+def _find_login_module(settings: Mapping[str, str], needed: str) -> LoginModule:
     """Return the module in `sasl.jaas.config`, or else in the JAAS file of `KAFKA_OPTS`."""
     text = settings.get("sasl.jaas.config")
     if text:
@@ -158,10 +160,10 @@ def _module(settings: Mapping[str, str], needed: str) -> LoginModule:
         raise ConfigError(
             f"{cause}set sasl.jaas.config to the user's name and password: {example}"
         )
-    return next((each for each in modules if each.name == needed), modules[0])
+    return next((module for module in modules if module.name == needed), modules[0])
 
 
-def _unsigned_login(module: LoginModule) -> ClientLogin:
+def _unsigned_oauth_login(module: LoginModule) -> ClientLogin:
     lifetime_s = module.options.get(_LIFETIME, "3600")
     is_plain = module.options.keys() - {_LIFETIME} == {_SUBJECT}
     if not is_plain or not (lifetime_s.isdecimal() and len(lifetime_s) < 12):

@@ -173,14 +173,16 @@ class RemoteCluster:
         """
         wanted = None if names is None else [{"name": name, "topic_id": None} for name in names]
         shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
-        answer = await self._ask_anyone(ApiKey.METADATA, shape)
+        answer = await self._ask_any_broker(ApiKey.METADATA, shape)
         self.controller = int(answer.controller_id)
         self.cluster_id = optional(answer, "cluster_id", None)
         self.brokers = {
-            int(each.node_id): RemoteBroker(each.node_id, each.host, each.port, each.rack)
-            for each in answer.brokers
+            int(broker.node_id): RemoteBroker(
+                broker.node_id, broker.host, broker.port, broker.rack
+            )
+            for broker in answer.brokers
         }
-        return {topic.name: _remote_topic(topic) for topic in answer.topics}
+        return {topic.name: _parse_topic(topic) for topic in answer.topics}
 
     async def topic(self, name: str, *, create: bool = False) -> RemoteTopic:
         """Return one topic.
@@ -188,9 +190,9 @@ class RemoteCluster:
         Raises:
             KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION or LEADER_NOT_AVAILABLE.
         """
-        found = (await self.topics([name], create=create))[name]
-        check(found.error, f"topic {name!r}")
-        return found
+        topic = (await self.topics([name], create=create))[name]
+        check(topic.error, f"topic {name!r}")
+        return topic
 
     async def configs(self, of: str | int) -> list[TopicConfig]:
         """Return the configs of a topic, or of the broker with an id, ordered by name."""
@@ -212,12 +214,12 @@ class RemoteCluster:
             if broker_id not in self.brokers:
                 await self.topics([])
             return await self.request(broker_id, key, shape, highest)
-        controller = self._controller()
+        controller = self._controller_or_any_broker()
         try:
             await self._connection(controller)
         except ConnectionLost:
             # Nothing was sent. Since KIP-590, every broker forwards to the controller.
-            return await self._ask_anyone(key, shape)
+            return await self._ask_any_broker(key, shape)
         return await self.request(controller, key, shape, highest)
 
     async def list_offsets(
@@ -256,9 +258,9 @@ class RemoteCluster:
         answer: FetchResponse = await self.request(leader, ApiKey.FETCH, request, FETCH_VERSION)
         check(answer.error_code)
         return {
-            TopicPartition(topic.name or "", each.index): each
+            TopicPartition(topic.name or "", partition.index): partition
             for topic in answer.topics
-            for each in topic.partitions
+            for partition in topic.partitions
         }
 
     async def request(
@@ -291,7 +293,7 @@ class RemoteCluster:
             if broker_id in self._connections:
                 await self._connections.pop(broker_id).close()
             raise
-        return _with_batches(answer) if key is ApiKey.FETCH else answer
+        return _parse_fetched_batches(answer) if key is ApiKey.FETCH else answer
 
     async def _connection(self, broker_id: int) -> ClientConnection:
         """Return the connection to a broker; the first call opens it."""
@@ -301,22 +303,22 @@ class RemoteCluster:
         broker = self.brokers.get(broker_id)
         if broker is None:
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, "a partition has no leader")
-        made = await self._open(broker.host, broker.port, CLIENT_ID, self._timeout_s)
+        connection = await self._open(broker.host, broker.port, CLIENT_ID, self._timeout_s)
         # Another caller may have opened one meanwhile; keep the first.
         if broker_id in self._connections:
-            await made.close()
+            await connection.close()
             return self._connections[broker_id]
-        self._connections[broker_id] = made
-        return made
+        self._connections[broker_id] = connection
+        return connection
 
-    def _controller(self) -> int:
+    def _controller_or_any_broker(self) -> int:
         return (
             self.controller
             if self.controller in self.brokers
             else min(self.brokers, default=-1)
         )
 
-    async def _ask_anyone(self, key: ApiKey, shape: Shape) -> Any:
+    async def _ask_any_broker(self, key: ApiKey, shape: Shape) -> Any:
         """Return the response of the first broker that answers."""
         failure: ConnectionLost | None = None
         for broker_id in [*self._connections, *sorted(self.brokers)]:
@@ -340,29 +342,29 @@ class RemoteCluster:
         raise failure
 
 
-def _remote_topic(topic: Any) -> RemoteTopic:
+def _parse_topic(topic: Any) -> RemoteTopic:
     topic_id = optional(topic, "topic_id", None)
     partitions = [
         RemotePartition(
-            number=int(each.partition_index),
-            leader=int(each.leader_id),
-            leader_epoch=int(optional(each, "leader_epoch", -1)),
-            replicas=tuple(each.replica_nodes),
-            isr=tuple(each.isr_nodes),
-            offline=tuple(optional(each, "offline_replicas", ())),
+            number=int(partition.partition_index),
+            leader=int(partition.leader_id),
+            leader_epoch=int(optional(partition, "leader_epoch", -1)),
+            replicas=tuple(partition.replica_nodes),
+            isr=tuple(partition.isr_nodes),
+            offline=tuple(optional(partition, "offline_replicas", ())),
         )
-        for each in topic.partitions
+        for partition in topic.partitions
     ]
     return RemoteTopic(
         name=topic.name,
         topic_id=None if topic_id is None else str(topic_id),
         is_internal=bool(topic.is_internal),
         error=ErrorCode(topic.error_code),
-        partitions=tuple(sorted(partitions, key=lambda each: each.number)),
+        partitions=tuple(sorted(partitions, key=lambda partition: partition.number)),
     )
 
 
-def _with_batches(answer: FetchResponse) -> FetchResponse:
+def _parse_fetched_batches(answer: FetchResponse) -> FetchResponse:
     """Return a response with the batches parsed, as a response in this process has them."""
     return replace_fields(
         answer,
@@ -370,8 +372,8 @@ def _with_batches(answer: FetchResponse) -> FetchResponse:
             replace_fields(
                 topic,
                 partitions=[
-                    replace_fields(each, batches=whole_batches(each.records))
-                    for each in topic.partitions
+                    replace_fields(partition, batches=whole_batches(partition.records))
+                    for partition in topic.partitions
                 ],
             )
             for topic in answer.topics
@@ -403,14 +405,14 @@ class TopicLeaders:
         Args:
             create: let the broker create missing topics, if its config allows it.
         """
-        found = await self._cluster.topics(self._names, create=create)
-        for topic in found.values():
+        topics = await self._cluster.topics(self._names, create=create)
+        for topic in topics.values():
             check(topic.error, f"topic {topic.name!r}")
             if topic.topic_id is not None:  # Kafka has them since 2.8
                 self._ids[topic.name] = uuid.UUID(topic.topic_id)
-        self._topics = found
+        self._topics = topics
 
-    async def learn(self, draws: Random) -> None:
+    async def refresh_until_known(self, draws: Random) -> None:
         """Wait until the names and ids of all topics are stored."""
         backoff = Backoff(draws)
         while not self.known:
@@ -431,17 +433,19 @@ class TopicLeaders:
         """Return the number of partitions of a topic whose leaders are stored."""
         return len(self._topics[name].partitions)
 
-    def leader(self, place: TopicPartition) -> int:
+    def leader(self, topic_partition: TopicPartition) -> int:
         """Return the leader of a partition; raises KafkaError LEADER_NOT_AVAILABLE."""
-        topic = self._topics.get(place.topic)
+        topic = self._topics.get(topic_partition.topic)
         for partition in () if topic is None else topic.partitions:
-            if partition.number == place.partition and partition.leader >= 0:
+            if partition.number == topic_partition.partition and partition.leader >= 0:
                 return partition.leader
-        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no leader")
+        raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{topic_partition} has no leader")
 
-    def by_leader(self, places: Iterable[TopicPartition]) -> dict[int, list[TopicPartition]]:
+    def by_leader(
+        self, partitions: Iterable[TopicPartition]
+    ) -> dict[int, list[TopicPartition]]:
         """Return the partitions of each leader; raises KafkaError LEADER_NOT_AVAILABLE."""
         led: dict[int, list[TopicPartition]] = {}
-        for place in places:
-            led.setdefault(self.leader(place), []).append(place)
+        for topic_partition in partitions:
+            led.setdefault(self.leader(topic_partition), []).append(topic_partition)
         return led

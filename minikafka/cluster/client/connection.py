@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 
 from minikafka.cluster.client.errors import ConnectionClosed, ConnectionLost, TlsRefused, check
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
-from minikafka.cluster.security.tls_failures import tls_failure
+from minikafka.cluster.security.tls_failures import explain_tls_failure
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.sasl.client_tokens import (
     BrokerWithoutPassword,
@@ -180,15 +180,15 @@ class ClientConnection:
             now_s = asyncio.get_running_loop().time()
             if self._login and self._renew_at_s is not None and now_s >= self._renew_at_s:
                 await self._log_in(self._login)
-            return await self._exchange(key, version, request)
+            return await self._send_and_receive(key, version, request)
 
-    async def _exchange(self, key: ApiKey, version: int, request: object) -> Any:
+    async def _send_and_receive(self, key: ApiKey, version: int, request: object) -> Any:
         """Send a request and return the response. The caller must hold the lock `_turn`."""
         self.send(key, version, request)
-        with self._closed_after_errors():
+        with self._close_on_error():
             async with asyncio.timeout(self._timeout_s):
                 await self.stream.drain()
-                return await self._read() if self._in_flight else None
+                return await self._read_response() if self._in_flight else None
 
     # --- several requests in flight ----------------------------------------------------------
 
@@ -208,10 +208,10 @@ class ClientConnection:
         Raises:
             ConnectionLost: see `request`.
         """
-        with self._closed_after_errors():
-            return await self._read()
+        with self._close_on_error():
+            return await self._read_response()
 
-    async def _read(self) -> Any:
+    async def _read_response(self) -> Any:
         (length,) = _LENGTH.unpack(await self._reader.readexactly(4))
         if not 4 <= length <= _RESPONSE_BYTES_MAX or not self._in_flight:
             raise FrameError(f"a response of {length} bytes")
@@ -224,7 +224,7 @@ class ClientConnection:
         return response
 
     @contextmanager
-    def _closed_after_errors(self) -> Iterator[None]:
+    def _close_on_error(self) -> Iterator[None]:
         """Close the connection if the block fails, and raise the error of a client."""
         try:
             yield
@@ -243,7 +243,7 @@ class ClientConnection:
         message = f"{self.name} closed the connection"
         # In TLS 1.3, a broker refuses a client's certificate after the handshake.
         if isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError):
-            return TlsRefused(f"{message}: {tls_failure(error, self.name)}")
+            return TlsRefused(f"{message}: {explain_tls_failure(error, self.name)}")
         return ConnectionClosed(message)
 
     # --- the first requests ------------------------------------------------------------------
@@ -251,10 +251,10 @@ class ClientConnection:
     async def _handshake(self) -> None:
         # Version 0 is the one that every broker since 0.10 answers.
         request = build_request(ApiKey.API_VERSIONS, 0, {})
-        answer = await self._exchange(ApiKey.API_VERSIONS, 0, request)
+        answer = await self._send_and_receive(ApiKey.API_VERSIONS, 0, request)
         check(answer.error_code, f"{self.name} rejected ApiVersions")
         self._versions = {
-            each.api_key: (each.min_version, each.max_version) for each in answer.api_keys
+            api.api_key: (api.min_version, api.max_version) for api in answer.api_keys
         }
         if self._login is not None:
             await self._log_in(self._login)
@@ -291,7 +291,7 @@ class ClientConnection:
 
     async def _send_shape(self, key: ApiKey, shape: Shape) -> Any:
         version = self.version(key)
-        return await self._exchange(key, version, build_request(key, version, shape))
+        return await self._send_and_receive(key, version, build_request(key, version, shape))
 
 
 async def _open_streams(
@@ -312,7 +312,9 @@ async def _open_streams(
         raise ConnectionLost(f"cannot connect to {name}: timed out") from None
     except OSError as error:
         if isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError):
-            raise TlsRefused(f"cannot connect to {name}: {tls_failure(error, host)}") from error
+            raise TlsRefused(
+                f"cannot connect to {name}: {explain_tls_failure(error, host)}"
+            ) from error
         if tls and isinstance(error, ssl.SSLEOFError | ConnectionResetError):
             protocol = "PLAINTEXT" if login is None else "SASL_PLAINTEXT"
             raise ConnectionLost(

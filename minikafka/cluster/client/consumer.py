@@ -83,7 +83,7 @@ class RemoteConsumer:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
-        await with_retries(partial(self._start, from_beginning), unless=_NO_TOPIC)
+        await with_retries(partial(self._find_start_offsets, from_beginning), unless=_NO_TOPIC)
         if not from_beginning:
             self.positions = dict(self._ends)
         self._fetched = dict(self.positions)
@@ -103,10 +103,10 @@ class RemoteConsumer:
         queue: asyncio.Queue[_Fetched | Exception] = asyncio.Queue(_QUEUED_FETCHES_MAX)
         failures = 0
         while True:
-            led = await with_retries(self._led, unless=_NO_TOPIC)
-            followers = [
-                asyncio.create_task(self._follow(leader, places, queue))
-                for leader, places in led.items()
+            led = await with_retries(self._partitions_by_leader, unless=_NO_TOPIC)
+            fetchers = [
+                asyncio.create_task(self._fetch_from_leader(leader, partitions, queue))
+                for leader, partitions in led.items()
             ]
             try:
                 while not isinstance(item := await queue.get(), Exception):
@@ -114,21 +114,21 @@ class RemoteConsumer:
                     self.positions[item.partition] = item.position
                     yield item.records
             finally:
-                for task in followers:
+                for task in fetchers:
                     task.cancel()
-                await asyncio.gather(*followers, return_exceptions=True)
+                await asyncio.gather(*fetchers, return_exceptions=True)
             failures += 1
             if not is_temporary(item) or failures > RETRIES:
                 raise item
             await asyncio.sleep(RETRY_S)
 
-    async def _start(self, from_beginning: bool) -> None:
-        for leader, places in (await self._led()).items():
-            self._ends |= await self._offsets(leader, places, _LATEST)
+    async def _find_start_offsets(self, from_beginning: bool) -> None:
+        for leader, partitions in (await self._partitions_by_leader()).items():
+            self._ends |= await self._list_offsets(leader, partitions, _LATEST)
             if from_beginning:
-                self.positions |= await self._offsets(leader, places, _EARLIEST)
+                self.positions |= await self._list_offsets(leader, partitions, _EARLIEST)
 
-    async def _led(self) -> dict[int, list[TopicPartition]]:
+    async def _partitions_by_leader(self) -> dict[int, list[TopicPartition]]:
         """Request metadata, and return the partitions of each leader."""
         await self._leaders.refresh()
         known = range(self._leaders.partition_count(self._topic))
@@ -136,43 +136,54 @@ class RemoteConsumer:
         if any(number not in known for number in wanted):
             message = f"topic {self._topic!r} has {len(known)} partitions"
             raise KafkaError(ErrorCode.INVALID_PARTITIONS, message)
-        return self._leaders.by_leader(TopicPartition(self._topic, each) for each in wanted)
+        return self._leaders.by_leader(TopicPartition(self._topic, number) for number in wanted)
 
-    async def _offsets(
-        self, leader: int, places: list[TopicPartition], time: int
+    async def _list_offsets(
+        self, leader: int, partitions: list[TopicPartition], time: int
     ) -> dict[int, int]:
-        numbers = [place.partition for place in places]
+        numbers = [topic_partition.partition for topic_partition in partitions]
         isolation = ISOLATION_LEVELS[self._isolation]
         return await self._cluster.list_offsets(self._topic, leader, numbers, time, isolation)
 
-    async def _follow(
+    async def _fetch_from_leader(
         self,
         leader: int,
-        places: list[TopicPartition],
+        partitions: list[TopicPartition],
         queue: asyncio.Queue[_Fetched | Exception],
     ) -> None:
         """Fetch from one leader until an error, and put the error into the queue, too."""
         try:
             while True:
                 request = fetch_request(
-                    {place: self._fetched[place.partition] for place in places},
+                    {
+                        topic_partition: self._fetched[topic_partition.partition]
+                        for topic_partition in partitions
+                    },
                     _MAX_WAIT_MS,
                     isolation=self._isolation,
                     max_bytes=_FETCH_BYTES_MAX,
                 )
-                for place, result in (await self._cluster.fetch(leader, request)).items():
-                    found, position = await self._read(leader, place, result)
-                    await queue.put(_Fetched(place.partition, position, found))
+                for topic_partition, result in (
+                    await self._cluster.fetch(leader, request)
+                ).items():
+                    records, position = await self._read_partition_response(
+                        leader, topic_partition, result
+                    )
+                    await queue.put(_Fetched(topic_partition.partition, position, records))
                     # After the put: a cancelled put must be fetched again.
-                    self._fetched[place.partition] = position
+                    self._fetched[topic_partition.partition] = position
         except (ConnectionLost, KafkaError, TlsRefused) as error:
             await queue.put(error)
 
-    async def _read(
-        self, leader: int, place: TopicPartition, result: FetchPartitionResponse
+    async def _read_partition_response(
+        self, leader: int, topic_partition: TopicPartition, result: FetchPartitionResponse
     ) -> tuple[list[Record], int]:
         """Return the records of one partition's response, and the position after them."""
         if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-            return [], (await self._offsets(leader, [place], _EARLIEST))[place.partition]
+            return [], (await self._list_offsets(leader, [topic_partition], _EARLIEST))[
+                topic_partition.partition
+            ]
         check(result.error_code)
-        return read_partition(place, result, self._fetched[place.partition], self._isolation)
+        return read_partition(
+            topic_partition, result, self._fetched[topic_partition.partition], self._isolation
+        )

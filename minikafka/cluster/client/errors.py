@@ -70,7 +70,7 @@ class Backoff:
         self._draws = draws
         self._failures = 0
 
-    def over(self) -> None:
+    def reset(self) -> None:
         """Reset to the shortest wait."""
         self._failures = 0
 

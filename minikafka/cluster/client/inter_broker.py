@@ -33,7 +33,7 @@ class LinkOpener:
     def __init__(self, security: ClusterSecurity) -> None:
         link = security.link
         assert link is not None
-        self._login = _login(security) if link.name in security.logins else None
+        self._login = _broker_login(security) if link.name in security.logins else None
         self._context = None
         if link.protocol.endswith("SSL"):
             from minikafka.broker.net.tls.client_context import client_context
@@ -56,16 +56,16 @@ class LinkOpener:
                 logger.warning("%s", line)
             raise ConnectionLost(line) from error
 
-    async def stream(self, host: str, port: int) -> asyncio.StreamWriter:
+    async def open_stream(self, host: str, port: int) -> asyncio.StreamWriter:
         """Return a connection that has logged in; see `net.tcp_channel.Opener`."""
         return (await self.open(host, port, "broker", _TIMEOUT_S)).stream
 
 
-def _login(security: ClusterSecurity) -> ClientLogin:
+def _broker_login(security: ClusterSecurity) -> ClientLogin:
     assert security.link is not None
     configs = security.configs_of(security.link)
     modules = security.logins[security.link.name].modules
-    usable = [each for each in modules if each != "OAUTHBEARER"]
+    usable = [name for name in modules if name != "OAUTHBEARER"]
     given = (configs.text(_MECHANISM) or "").strip() if configs.is_set(_MECHANISM) else None
     mechanism = given or next(iter(usable), "PLAIN")
     if mechanism not in usable:

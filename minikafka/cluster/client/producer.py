@@ -70,20 +70,22 @@ class RemoteProducer:
         """
         await with_retries(self._find_leaders)
         count = self._leaders.partition_count(self._topic)
-        chosen: dict[int, list[DecodedRecord]] = {}
+        batches: dict[int, list[DecodedRecord]] = {}
         keyless = self._keyless_partition(count)
-        for each in records:
+        for record in records:
             number = keyless
-            if self._partition is None and each.partition >= 0:
-                number = each.partition % count
-            elif self._partition is None and each.key is not None:
-                number = partition_for_key(each.key, count)
-            batch = chosen.setdefault(number, [])
-            time_ms = timestamp_ms if each.timestamp_ms < 0 else each.timestamp_ms
-            batch.append(DecodedRecord(len(batch), time_ms, each.key, each.value, each.headers))
+            if self._partition is None and record.partition >= 0:
+                number = record.partition % count
+            elif self._partition is None and record.key is not None:
+                number = partition_for_key(record.key, count)
+            batch = batches.setdefault(number, [])
+            time_ms = timestamp_ms if record.timestamp_ms < 0 else record.timestamp_ms
+            batch.append(
+                DecodedRecord(len(batch), time_ms, record.key, record.value, record.headers)
+            )
         sends = [
             with_retries(partial(self._send_batch, number, batch), retries=self._retries)
-            for number, batch in sorted(chosen.items())
+            for number, batch in sorted(batches.items())
         ]
         outcomes = await asyncio.gather(*sends, return_exceptions=True)
         for outcome in outcomes:

@@ -24,7 +24,7 @@ from minikafka.cluster.views.fetched_records import (
     ISOLATION_LEVELS,
     Isolation,
     fetch_request,
-    read_isolation,
+    parse_isolation,
     read_partition,
 )
 from minikafka.cluster.views.observe import ClusterView
@@ -111,7 +111,7 @@ class ProducerIdResult:
     producer_epoch: int
 
 
-def _acks_number(acks: int | str) -> int:
+def _parse_acks(acks: int | str) -> int:
     """Return `acks` as in a request. Like Kafka's producers, accept "all" and text.
 
     The broker checks numbers.
@@ -179,7 +179,7 @@ class Client:
                 MESSAGE_TOO_LARGE. After REQUEST_TIMED_OUT and NOT_ENOUGH_REPLICAS_AFTER_APPEND
                 the records may still become readable.
         """
-        number = _acks_number(acks)
+        number = _parse_acks(acks)
         if partition is None and producer_id != -1:
             raise ValueError("sequence numbers belong to one partition: give its number")
         producer = {
@@ -189,12 +189,16 @@ class Client:
         }
         outgoing = outgoing_records("records", records, key, headers)
         results = [
-            await self._write(topic, index, list(batch.values()), number, timeout_ms, producer)
-            for index, batch in (await self._placed(topic, partition, outgoing)).items()
+            await self._produce_batch(
+                topic, index, list(batch.values()), number, timeout_ms, producer
+            )
+            for index, batch in (
+                await self._assign_partitions(topic, partition, outgoing)
+            ).items()
         ]
         return results[0]
 
-    async def _placed(
+    async def _assign_partitions(
         self, topic: str, partition: int | None, records: Sequence[Outgoing]
     ) -> dict[int, dict[int, Outgoing]]:
         """Return the records with timestamps, by partition and by position in `records`."""
@@ -211,7 +215,7 @@ class Client:
             placed.setdefault(number, {})[position] = record
         return placed
 
-    async def _write(
+    async def _produce_batch(
         self,
         topic: str,
         partition: int,
@@ -223,15 +227,17 @@ class Client:
         """Send one batch; `producer` has further arguments of `build_batch`."""
         batch = build_batch(
             [
-                DecodedRecord(position, each.timestamp_ms, each.key, each.value, each.headers)
-                for position, each in enumerate(records)
+                DecodedRecord(
+                    position, record.timestamp_ms, record.key, record.value, record.headers
+                )
+                for position, record in enumerate(records)
             ],
             **producer,
         )
         part = ProducePartition(partition, memoryview(batch.view))
         request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)
-        answer: ProduceResponse | None = await self._ask(
+        answer: ProduceResponse | None = await self._send_up_to_version(
             leader, ApiKey.PRODUCE, _PRODUCE_VERSION, request
         )
         if answer is None or acks == 0:
@@ -267,10 +273,10 @@ class Client:
         Raises:
             KafkaError: for example OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_OR_PARTITION.
         """
-        isolation = read_isolation(isolation)
-        place = TopicPartition(topic, partition)
+        isolation = parse_isolation(isolation)
+        topic_partition = TopicPartition(topic, partition)
         request = fetch_request(
-            {place: offset},
+            {topic_partition: offset},
             max_wait_ms,
             isolation=isolation,
             min_bytes=min_bytes,
@@ -278,13 +284,18 @@ class Client:
             partition_bytes_max=max_bytes,
         )
         leader = await self._leader(topic, partition)
-        answer: FetchResponse = await self._ask(leader, ApiKey.FETCH, FETCH_VERSION, request)
+        answer: FetchResponse = await self._send_up_to_version(
+            leader, ApiKey.FETCH, FETCH_VERSION, request
+        )
         check(answer.error_code)
         result = answer.topics[0].partitions[0]
-        check(result.error_code, self._out_of_range(result.error_code, place, offset))
-        found, next_offset = read_partition(place, result, offset, isolation)
+        check(
+            result.error_code,
+            self._out_of_range_message(result.error_code, topic_partition, offset),
+        )
+        records, next_offset = read_partition(topic_partition, result, offset, isolation)
         return FetchResult(
-            found,
+            records,
             result.high_watermark,
             result.last_stable_offset,
             result.log_start_offset,
@@ -321,13 +332,17 @@ class Client:
             raise TypeError("request must be a dict of fields, not None")
         if isinstance(request, Mapping):
             request = build_request(key, version, request)
-        return await self._send(broker_id, key, version, request)
+        return await self._send_exact_version(broker_id, key, version, request)
 
-    async def _ask(self, broker_id: int, key: ApiKey, highest: int, request: Any) -> Any:
+    async def _send_up_to_version(
+        self, broker_id: int, key: ApiKey, highest: int, request: Any
+    ) -> Any:
         """Send a request that also works in older versions than `highest`."""
         return await self.call(broker_id, key, highest, request)
 
-    async def _send(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
+    async def _send_exact_version(
+        self, broker_id: int, key: ApiKey, version: int, request: Any
+    ) -> Any:
         return await call(
             self._view, broker_id, key, version, request, client_id=self._client_id
         )
@@ -358,11 +373,13 @@ class Client:
         }
         shape: Shape = {
             "replica_id": -1,
-            "isolation_level": ISOLATION_LEVELS[read_isolation(isolation)],
+            "isolation_level": ISOLATION_LEVELS[parse_isolation(isolation)],
             "topics": [{"name": topic, "partitions": [asked]}],
         }
         leader = await self._leader(topic, partition)
-        answer = await self._ask(leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
+        answer = await self._send_up_to_version(
+            leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape
+        )
         result = answer.topics[0].partitions[0]
         check(result.error_code)
         return ListOffsetsResult(result.offset, int(result.timestamp), result.leader_epoch)
@@ -381,21 +398,23 @@ class Client:
             "producer_epoch": -1,
         }
         broker = self._any_broker()
-        answer = await self._ask(
+        answer = await self._send_up_to_version(
             broker, ApiKey.INIT_PRODUCER_ID, _INIT_PRODUCER_ID_VERSION, shape
         )
         check(answer.error_code)
         return ProducerIdResult(answer.producer_id, answer.producer_epoch)
 
-    def _out_of_range(self, code: int, place: TopicPartition, offset: int) -> str | None:
+    def _out_of_range_message(
+        self, code: int, topic_partition: TopicPartition, offset: int
+    ) -> str | None:
         """Return the text of an OFFSET_OUT_OF_RANGE; None for other codes."""
         if code != ErrorCode.OFFSET_OUT_OF_RANGE or not self._view.nodes:
             return None
-        log = self._view.leader_log(*place)
+        log = self._view.leader_log(*topic_partition)
         if log is None:
             return None
         return (
-            f"offset {offset} is not in {place}, whose offsets are "
+            f"offset {offset} is not in {topic_partition}, whose offsets are "
             f"{log.log_start_offset} to {log.high_watermark}"
         )
 
@@ -423,23 +442,27 @@ class RemoteClient(Client):
         super().__init__(ClusterView({}), clock)
         self._cluster = cluster
 
-    async def _ask(self, broker_id: int, key: ApiKey, highest: int, request: Any) -> Any:
+    async def _send_up_to_version(
+        self, broker_id: int, key: ApiKey, highest: int, request: Any
+    ) -> Any:
         return await self._cluster.request(broker_id, key, request, highest)
 
-    async def _send(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
+    async def _send_exact_version(
+        self, broker_id: int, key: ApiKey, version: int, request: Any
+    ) -> Any:
         return await self._cluster.request(broker_id, key, request, version=version)
 
     async def read(self, topic: str, partition: int, isolation: Isolation) -> list[Record]:
         """Return all committed records of a partition."""
         first = await self.list_offsets(topic, partition, _EARLIEST)
         end = await self.list_offsets(topic, partition, _LATEST, isolation=isolation)
-        found: list[Record] = []
+        records: list[Record] = []
         position = first.offset
         while position < end.offset:
             fetched = await self.fetch(topic, partition, position, isolation=isolation)
-            found += [record for record in fetched.records if record.offset < end.offset]
+            records += [record for record in fetched.records if record.offset < end.offset]
             position = fetched.next_offset
-        return found
+        return records
 
     def _any_broker(self) -> int:
         return min(self._cluster.brokers, default=-1)
@@ -468,19 +491,29 @@ async def produce_values(
     """Write values in batches of a producer's size; see `AsyncCluster.produce`."""
     outgoing = outgoing_records("values", values, key, headers)
     written: dict[int, Record] = {}
-    for number, records in (await client._placed(topic, partition, outgoing)).items():
-        for batch in _batches(records):
-            result = await client._write(topic, number, [*batch.values()], -1, _TIMEOUT_MS, {})
+    for number, records in (
+        await client._assign_partitions(topic, partition, outgoing)
+    ).items():
+        for batch in _split_into_batches(records):
+            result = await client._produce_batch(
+                topic, number, [*batch.values()], -1, _TIMEOUT_MS, {}
+            )
             appended_ms = result.log_append_time_ms
-            for offset, (position, each) in enumerate(batch.items(), result.base_offset):
-                timestamp_ms = each.timestamp_ms if appended_ms < 0 else appended_ms
+            for offset, (position, record) in enumerate(batch.items(), result.base_offset):
+                timestamp_ms = record.timestamp_ms if appended_ms < 0 else appended_ms
                 written[position] = Record(
-                    topic, number, offset, timestamp_ms, each.key, each.value, each.headers
+                    topic,
+                    number,
+                    offset,
+                    timestamp_ms,
+                    record.key,
+                    record.value,
+                    record.headers,
                 )
     return [written[position] for position in range(len(outgoing))]
 
 
-def _batches(records: Mapping[int, Outgoing]) -> Iterator[dict[int, Outgoing]]:
+def _split_into_batches(records: Mapping[int, Outgoing]) -> Iterator[dict[int, Outgoing]]:
     """Split records into batches of at most `_BATCH_BYTES`, or of one larger record."""
     batch: dict[int, Outgoing] = {}
     filled = 0

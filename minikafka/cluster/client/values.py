@@ -55,28 +55,35 @@ def outgoing_records(
     """
     if values is None and key is None:
         raise TypeError(f"{name} must be a value or a list, not None; a tombstone needs key=")
-    for_all = Outgoing(_encoded("key", key), None, _encoded_headers(headers))
+    for_all = Outgoing(_encode_value("key", key), None, _encode_headers(headers))
     if isinstance(values, tuple) and hasattr(values, "_asdict"):
         named = values._asdict()
-        return [_outgoing(name, values if [*named] == ["key", "value"] else named, for_all)]
-    if not _are_several(values):
-        return [_outgoing(name, values, for_all)]
+        return [
+            _to_outgoing_record(
+                name, values if [*named] == ["key", "value"] else named, for_all
+            )
+        ]
+    if not _is_collection(values):
+        return [_to_outgoing_record(name, values, for_all)]
     items = list(cast("Iterable[object]", values))
     if is_dataclass(values) and items == [getattr(values, f.name) for f in fields(values)]:
-        return [_outgoing(name, values, for_all)]  # it iterates over its own fields
-    records = [_outgoing(f"{name}[{at}]", each, for_all) for at, each in enumerate(items)]
+        return [_to_outgoing_record(name, values, for_all)]  # it iterates over its own fields
+    records = [
+        _to_outgoing_record(f"{name}[{index}]", item, for_all)
+        for index, item in enumerate(items)
+    ]
     if not records:
         raise ValueError(f"{name} must hold at least one record")
     return records
 
 
-def _are_several(values: object) -> bool:
+def _is_collection(values: object) -> bool:
     # A model of pydantic iterates over its fields.
     is_one = isinstance(values, (*_BYTES, str, Mapping)) or hasattr(values, "model_dump")
     return isinstance(values, Iterable) and not is_one
 
 
-def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
+def _to_outgoing_record(name: str, given: object, for_all: Outgoing) -> Outgoing:
     key = None
     value = given
     headers = for_all.headers
@@ -85,7 +92,7 @@ def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
         key = given.key
         value = given.value
         timestamp_ms = given.timestamp_ms
-        headers = _encoded_headers(given.headers) + headers
+        headers = _encode_headers(given.headers) + headers
     elif isinstance(given, tuple) and hasattr(given, "_asdict") and len(given) != 2:
         value = given._asdict()
     elif isinstance(given, tuple):
@@ -96,19 +103,19 @@ def _outgoing(name: str, given: object, for_all: Outgoing) -> Outgoing:
         key, value = given
     if key is not None and for_all.key is not None:
         raise TypeError(f"{name} has a key of its own; leave out key=")
-    encoded_key = for_all.key if key is None else _encoded(f"the key of {name}", key)
-    return Outgoing(encoded_key, _encoded(name, value), headers, timestamp_ms)
+    encoded_key = for_all.key if key is None else _encode_value(f"the key of {name}", key)
+    return Outgoing(encoded_key, _encode_value(name, value), headers, timestamp_ms)
 
 
-def _encoded_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None], ...]:
+def _encode_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None], ...]:
     pairs = headers.items() if isinstance(headers, Mapping) else headers
     if pairs is None:
         return ()
     encoded = []
-    for pair in pairs if _are_several(pairs) else [None]:
+    for pair in pairs if _is_collection(pairs) else [None]:
         match pair:
             case (str() as name, value):
-                encoded.append((name, _encoded(f"header {name!r}", value)))
+                encoded.append((name, _encode_value(f"header {name!r}", value)))
             case _:
                 raise TypeError(
                     "headers must be a dict such as {'trace': 'a1'}, or a list of (name, value) "
@@ -117,7 +124,7 @@ def _encoded_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None],
     return tuple(encoded)
 
 
-def _encoded(name: str, value: object) -> bytes | None:
+def _encode_value(name: str, value: object) -> bytes | None:
     """Return bytes as they are, text as UTF-8, and other objects as JSON.
 
     An object that is text in JSON, such as a UUID or a date, gets no quotes.
@@ -128,7 +135,7 @@ def _encoded(name: str, value: object) -> bytes | None:
         return bytes(value)
     try:
         # Bytes inside of an object stay bytes, so that `dumps` refuses them.
-        plain = msgspec.to_builtins(value, builtin_types=_BYTES, enc_hook=_plain)
+        plain = msgspec.to_builtins(value, builtin_types=_BYTES, enc_hook=_to_json_type)
         if not isinstance(plain, str):
             plain = json.dumps(
                 plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")
@@ -139,7 +146,7 @@ def _encoded(name: str, value: object) -> bytes | None:
         raise TypeError(message) from None
 
 
-def _plain(value: Any) -> object:
+def _to_json_type(value: Any) -> object:
     """Return the JSON form of a type that msgspec lacks."""
     if hasattr(value, "model_dump"):
         return value.model_dump(mode="json")

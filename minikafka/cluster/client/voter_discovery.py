@@ -42,7 +42,7 @@ async def find_voters(
             while True:
                 for server in servers:
                     try:
-                        voters = await _voters_at(server, connect)
+                        voters = await _ask_for_voters(server, connect)
                     except (ConnectionLost, KafkaError) as error:
                         reason = str(error)
                     else:
@@ -53,7 +53,7 @@ async def find_voters(
         raise TimeoutError(f"no controller found within {timeout_s:g} s: {reason}") from None
 
 
-async def _voters_at(server: _Address, connect: _Open) -> dict[int, _Address]:
+async def _ask_for_voters(server: _Address, connect: _Open) -> dict[int, _Address]:
     connection = await connect(*server, "minikafka", _REQUEST_TIMEOUT_S)
     try:
         answer = await connection.ask(ApiKey.DESCRIBE_QUORUM, _QUORUM)

@@ -27,7 +27,7 @@ _FIXED = (
 
 
 @contextmanager
-def changed_broker(brokers: Brokers, fault: Restart) -> Iterator[None]:
+def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
     """Apply the arguments of a restart; undo them if the block raises.
 
     Raises:
@@ -39,11 +39,13 @@ def changed_broker(brokers: Brokers, fault: Restart) -> Iterator[None]:
     assert isinstance(broker, int)
     before = config, listeners = brokers.configs[broker], brokers.bound_listeners[broker]
     if fault.version is not None:
-        config = _of_release(config, release_name(fault.version), brokers.release)
+        config = _config_for_release(config, release_name(fault.version), brokers.release)
     if fault.config:
-        config = config.with_overrides(_checked(fault.config, config, listeners))
+        config = config.with_overrides(
+            _validate_config_changes(fault.config, config, listeners)
+        )
     if fault.port is not None:
-        listeners = _moved(listeners, fault.port)
+        listeners = _with_client_port(listeners, fault.port)
     brokers.configs[broker], brokers.bound_listeners[broker] = config, listeners
     if any("ssl.keystore." in name for name in fault.config or ()):
         brokers.rotated_keys.pop(broker, None)
@@ -54,7 +56,7 @@ def changed_broker(brokers: Brokers, fault: Restart) -> Iterator[None]:
         raise
 
 
-def _of_release(config: BrokerConfig, release: str, first: str) -> BrokerConfig:
+def _config_for_release(config: BrokerConfig, release: str, first: str) -> BrokerConfig:
     """Return the config with the defaults of another release, and the features of `first`."""
     if RELEASES.index(release) < RELEASES.index(first):
         # Kafka's controller rejects such a registration with UNSUPPORTED_VERSION.
@@ -70,7 +72,7 @@ def _of_release(config: BrokerConfig, release: str, first: str) -> BrokerConfig:
     return replace(parsed, first_release=first)
 
 
-def _checked(
+def _validate_config_changes(
     given: Mapping[str, ConfigInput],
     config: BrokerConfig,
     listeners: tuple[ClientListener, ...],
@@ -89,23 +91,25 @@ def _checked(
                     f"{name} would have no effect, because {own} is set: set that"
                 )
     texts = {name: config_text(value) for name, value in shared_config(given).items()}
-    for each in listeners:
-        if each.protocol != "PLAINTEXT":
+    for listener in listeners:
+        if listener.protocol != "PLAINTEXT":
             from minikafka.cluster.security.unenforced_configs import refuse_unenforced
 
-            refuse_unenforced(each, {**config.explicit, **texts})
+            refuse_unenforced(listener, {**config.explicit, **texts})
     return texts
 
 
-def _moved(listeners: tuple[ClientListener, ...], port: int) -> tuple[ClientListener, ...]:
+def _with_client_port(
+    listeners: tuple[ClientListener, ...], port: int
+) -> tuple[ClientListener, ...]:
     """Return the listeners with another port for the one in `bootstrap_servers`."""
     if not 0 <= port <= _PORT_MAX:
         raise ValueError(f"port must be between 0 and {_PORT_MAX}, not {port}")
-    first = next(each for each in listeners if each.is_advertised)
-    for each in listeners:
-        if each is not first and each.port == port:
-            raise OSError(errno.EADDRINUSE, f"the listener {each.name} has port {port}")
+    first = next(listener for listener in listeners if listener.is_advertised)
+    for listener in listeners:
+        if listener is not first and listener.port == port:
+            raise OSError(errno.EADDRINUSE, f"the listener {listener.name} has port {port}")
     return tuple(
-        replace(each, port=port, advertised_port=0) if each is first else each
-        for each in listeners
+        replace(listener, port=port, advertised_port=0) if listener is first else listener
+        for listener in listeners
     )

@@ -9,9 +9,9 @@ from collections.abc import Container, Mapping
 
 from minikafka import faults
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.faults.broker_changes import changed_broker
+from minikafka.cluster.faults.broker_changes import apply_restart_changes
 from minikafka.cluster.faults.network_faults import ClusterNetwork
-from minikafka.cluster.forwarding import of_broker
+from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config_keys import ConfigInput
@@ -40,7 +40,7 @@ class BrokerFaults:
             RuntimeError: the broker is not running.
         """
         fault = faults.Crash(broker, mode)
-        self._brokers.running(broker)
+        self._brokers.running_node(broker)
         await self._brokers.hosting.crash(broker, fault.mode)
 
     async def restart(
@@ -71,7 +71,7 @@ class BrokerFaults:
         """
         self._require_down(broker, self._brokers.starts)
         fault = faults.Restart(broker, port, version, dict(config) if config else None)
-        with changed_broker(self._brokers, fault):
+        with apply_restart_changes(self._brokers, fault):
             await self._brokers.hosting.restart(broker, fault)
 
     def replace_disk(self, broker: int) -> None:
@@ -94,7 +94,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        if self._brokers.running(broker).paused:
+        if self._brokers.running_node(broker).paused:
             self.resume(broker)
         await self._brokers.hosting.stop(broker)
 
@@ -111,19 +111,19 @@ class BrokerFaults:
             RuntimeError: the broker is not running or does not exist.
         """
         fault = faults.Pause(broker, seconds)
-        node = self._brokers.running(broker)
+        node = self._brokers.running_node(broker)
         hosting = self._brokers.hosting
         node.pause()
         hosting.pause(broker, fault.seconds)
         self._pauses[broker] = pause = object()
 
-        def end() -> None:
+        def resume_if_still_paused() -> None:
             is_same = self._pauses[broker] is pause and self._brokers.nodes.get(broker) is node
             if is_same and node.paused:
                 self.resume(broker)
 
         if seconds is not None:
-            hosting.time.call_at(hosting.time.time() + seconds, end)
+            hosting.time.call_at(hosting.time.time() + seconds, resume_if_still_paused)
 
     def resume(self, broker: int) -> None:
         """Let a paused broker continue with the requests that arrived during the pause.
@@ -131,7 +131,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        self._brokers.running(broker).resume()
+        self._brokers.running_node(broker).resume()
         self._brokers.hosting.resume(broker)
 
     def isolate(self, broker: int) -> None:
@@ -144,7 +144,7 @@ class BrokerFaults:
         """
         if broker not in self._brokers.ids:
             raise RuntimeError(f"there is no broker {broker}")
-        others = [each for each in self._brokers.ids if each != broker]
+        others = [other for other in self._brokers.ids if other != broker]
         ClusterNetwork(self._brokers).partition(broker, others)
 
     def freeze_metadata(self, broker: int) -> None:
@@ -157,7 +157,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        view = self._brokers.running(broker).broker.metadata
+        view = self._brokers.running_node(broker).broker.metadata
         view.frozen = view.shown
         self._brokers.hosting.publish(faults.FreezeMetadata(broker))
 
@@ -167,7 +167,7 @@ class BrokerFaults:
         Raises:
             RuntimeError: the broker is not running or does not exist.
         """
-        self._brokers.running(broker).broker.metadata.frozen = None
+        self._brokers.running_node(broker).broker.metadata.frozen = None
         self._brokers.hosting.publish(faults.ThawMetadata(broker))
 
     def rotate_certificate(
@@ -210,16 +210,16 @@ class BrokerHandle:
         self.id = broker
         self._cluster = cluster
 
-    stop = of_broker(BrokerFaults.stop)
-    crash = of_broker(BrokerFaults.crash)
-    restart = of_broker(BrokerFaults.restart)
-    pause = of_broker(BrokerFaults.pause)
-    resume = of_broker(BrokerFaults.resume)
-    isolate = of_broker(BrokerFaults.isolate)
-    replace_disk = of_broker(BrokerFaults.replace_disk)
-    freeze_metadata = of_broker(BrokerFaults.freeze_metadata)
-    thaw_metadata = of_broker(BrokerFaults.thaw_metadata)
-    rotate_certificate = of_broker(BrokerFaults.rotate_certificate)
+    stop = forward_with_broker_id(BrokerFaults.stop)
+    crash = forward_with_broker_id(BrokerFaults.crash)
+    restart = forward_with_broker_id(BrokerFaults.restart)
+    pause = forward_with_broker_id(BrokerFaults.pause)
+    resume = forward_with_broker_id(BrokerFaults.resume)
+    isolate = forward_with_broker_id(BrokerFaults.isolate)
+    replace_disk = forward_with_broker_id(BrokerFaults.replace_disk)
+    freeze_metadata = forward_with_broker_id(BrokerFaults.freeze_metadata)
+    thaw_metadata = forward_with_broker_id(BrokerFaults.thaw_metadata)
+    rotate_certificate = forward_with_broker_id(BrokerFaults.rotate_certificate)
     start = restart
 
     async def power_off(self) -> None:

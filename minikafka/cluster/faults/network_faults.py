@@ -47,7 +47,9 @@ class ClusterNetwork:
         Raises:
             ValueError: an endpoint does not exist, or a link has a client at both ends.
         """
-        self._brokers.hosting.change_links(NetworkPartition(*self._ends(a, b), oneway))
+        self._brokers.hosting.change_links(
+            NetworkPartition(*self._parse_link_ends(a, b), oneway)
+        )
 
     def set_link(
         self,
@@ -76,7 +78,7 @@ class ClusterNetwork:
         Raises:
             ValueError: an endpoint does not exist, both are clients, or a value is out of range.
         """
-        fault = SetLink(*self._ends(a, b), latency, loss, bandwidth, oneway, jitter)
+        fault = SetLink(*self._parse_link_ends(a, b), latency, loss, bandwidth, oneway, jitter)
         self._brokers.hosting.change_links(fault)
 
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
@@ -92,7 +94,7 @@ class ClusterNetwork:
             ValueError: the client or the broker does not exist.
         """
         fault = Disconnect(client, broker, how)
-        self._check(fault.endpoints)
+        self._require_known_endpoints(fault.endpoints)
         self._brokers.hosting.change_links(fault)
 
     def drop_idle(self, after: float) -> None:
@@ -122,37 +124,37 @@ class ClusterNetwork:
             RuntimeError: the broker is not running.
             ValueError: the broker does not exist.
         """
-        self._check([broker])
-        self._brokers.running(broker)
+        self._require_known_endpoints([broker])
+        self._brokers.running_node(broker)
         self._brokers.hosting.change_links(DropConnects(broker))
 
     def heal(self) -> None:
         """Repair all links: no cuts and no delays."""
         self._brokers.hosting.change_links(Heal())
 
-    def _ends(
+    def _parse_link_ends(
         self, a: Endpoints, b: Endpoints
     ) -> tuple[tuple[Endpoint, ...], tuple[Endpoint, ...]]:
-        ones = _listed("a", a)
-        others = _listed("b", b)
-        self._check((*ones, *others))
+        ones = _as_endpoint_tuple("a", a)
+        others = _as_endpoint_tuple("b", b)
+        self._require_known_endpoints((*ones, *others))
         if any(isinstance(a, str) and isinstance(b, str) for a in ones for b in others):
             raise ValueError("clients have no links to each other: name a broker at one end")
         return ones, others
 
-    def _check(self, endpoints: Iterable[Endpoint]) -> None:
+    def _require_known_endpoints(self, endpoints: Iterable[Endpoint]) -> None:
         brokers = self._brokers.ids
         clients = self._brokers.hosting.clients
         for endpoint in endpoints:
             if isinstance(endpoint, str):
                 if endpoint not in clients:
-                    raise UnknownEndpoint(_no_client(endpoint, brokers, clients))
+                    raise UnknownEndpoint(_unknown_client_message(endpoint, brokers, clients))
             elif endpoint not in brokers:
                 ids = ", ".join(map(str, brokers))
                 raise UnknownEndpoint(f"there is no broker {endpoint!r}: the brokers are {ids}")
 
 
-def _listed(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
+def _as_endpoint_tuple(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
     # A string is one client id, not a sequence of characters.
     if isinstance(endpoints, str | int):
         return (endpoints,)
@@ -161,7 +163,9 @@ def _listed(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
     return tuple(endpoints)
 
 
-def _no_client(name: str, brokers: Collection[int], clients: Collection[str]) -> str:
+def _unknown_client_message(
+    name: str, brokers: Collection[int], clients: Collection[str]
+) -> str:
     if name.isdecimal() and int(name) in brokers:
         return f"no client has the id {name!r}; for the broker, write {name} without quotes"
     from minikafka.broker.requests.protocol_names import did_you_mean

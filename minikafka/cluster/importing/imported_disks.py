@@ -37,41 +37,47 @@ _MIN_ISR = "min.insync.replicas"
 
 
 def imported_topics(
-    found: Collection[PartitionDirectory],
+    directories: Collection[PartitionDirectory],
     config: BrokerConfig,
     replication_factor: int,
     new_id: Callable[[], UUID],
 ) -> dict[str, StoredTopic]:
     """Return the topics that the partitions belong to, by name."""
     described: dict[str, StoredTopic] = {}
-    for log_directory in dict.fromkeys(each.path.absolute().parent for each in found):
+    for log_directory in dict.fromkeys(
+        directory.path.absolute().parent for directory in directories
+    ):
         described |= stored_topics(log_directory) or {}
     topics: dict[str, StoredTopic] = {}
-    for name in sorted({each.partition.topic for each in found}):
-        partitions = [each for each in found if each.partition.topic == name]
-        topic_id = next((each.topic_id for each in partitions if each.topic_id), None)
+    for name in sorted({directory.partition.topic for directory in directories}):
+        partitions = [
+            directory for directory in directories if directory.partition.topic == name
+        ]
+        topic_id = next(
+            (directory.topic_id for directory in partitions if directory.topic_id), None
+        )
         known = described.get(name)
         if known is None or topic_id not in (None, known.topic_id):
-            known = _undescribed(name, topic_id or new_id(), partitions, config)
-        known.configs = _kept(known.configs, replication_factor)
+            known = _infer_topic(name, topic_id or new_id(), partitions, config)
+        known.configs = _importable_configs(known.configs, replication_factor)
         topics[name] = known
     return topics
 
 
-def _undescribed(
+def _infer_topic(
     name: str, topic_id: TopicId, partitions: Iterable[PartitionDirectory], config: BrokerConfig
 ) -> StoredTopic:
-    numbers = {each.partition.partition for each in partitions}
+    numbers = {directory.partition.partition for directory in partitions}
     count = max(numbers) + 1
     if not is_internal_topic(name):
         return StoredTopic(topic_id, count)
     if len(numbers) < count:
         count = max(count, _INTERNAL_COUNT)
     configs = cast("list[dict[str, str]]", creatable_topic(name, config, 1)["configs"])
-    return StoredTopic(topic_id, count, {each["name"]: each["value"] for each in configs})
+    return StoredTopic(topic_id, count, {entry["name"]: entry["value"] for entry in configs})
 
 
-def _kept(configs: dict[str, str], replication_factor: int) -> dict[str, str]:
+def _importable_configs(configs: dict[str, str], replication_factor: int) -> dict[str, str]:
     kept = {
         name: value
         for name, value in configs.items()
@@ -100,7 +106,7 @@ def imported_image(
     for name, topic in topics.items():
         placed = place(brokers.values(), topic.partition_count, replication_factor, generator)
         partitions = [
-            _partition(replicas, logs.get(TopicPartition(name, number)))
+            _in_sync_partition(replicas, logs.get(TopicPartition(name, number)))
             for number, replicas in enumerate(placed)
         ]
         images[name] = TopicImage(name, topic.topic_id, tuple(partitions))
@@ -118,14 +124,16 @@ def imported_image(
     )
 
 
-def _partition(replicas: tuple[BrokerId, ...], log: PartitionLog | None) -> PartitionImage:
+def _in_sync_partition(
+    replicas: tuple[BrokerId, ...], log: PartitionLog | None
+) -> PartitionImage:
     """Return a partition whose replicas are in sync, in an epoch that no batch has."""
     epoch: LeaderEpoch = 0 if log is None else log.epochs.latest_epoch + 1
     return PartitionImage(replicas[0], epoch, 0, replicas, replicas)
 
 
 def _next_producer_id(logs: Iterable[PartitionLog]) -> ProducerId:
-    last = max((max(each.producers.entries, default=-1) for each in logs), default=-1)
+    last = max((max(log.producers.entries, default=-1) for log in logs), default=-1)
     if last < 0:
         return 0
     blocks = (last + _UNSEEN_PRODUCER_IDS) // PRODUCER_ID_BLOCK_COUNT + 1
@@ -148,5 +156,7 @@ def imported_storages(
             if state is not None and broker in state.replicas:
                 storage.copy_files(files[partition])
                 own.append(partition)
-        storages[broker] = SavedStorage(storage, {str(each): saved[each] for each in own})
+        storages[broker] = SavedStorage(
+            storage, {str(partition): saved[partition] for partition in own}
+        )
     return storages

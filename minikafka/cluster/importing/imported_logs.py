@@ -48,21 +48,23 @@ _TRANSACTIONS = "__transaction_state"
 
 
 def newest_copies(
-    found: Iterable[PartitionDirectory],
+    directories: Iterable[PartitionDirectory],
 ) -> dict[TopicPartition, PartitionDirectory]:
     """Return one directory for each partition: that of the replica with the newest log."""
     copies: dict[TopicPartition, list[PartitionDirectory]] = {}
-    for each in found:
-        copies.setdefault(each.partition, []).append(each)
+    for directory in directories:
+        copies.setdefault(directory.partition, []).append(directory)
     return {
-        partition: some[0] if len(some) == 1 else max(some, key=_age)
-        for partition, some in copies.items()
+        partition: replicas[0]
+        if len(replicas) == 1
+        else max(replicas, key=_last_epoch_and_offset)
+        for partition, replicas in copies.items()
     }
 
 
-def _age(found: PartitionDirectory) -> tuple[LeaderEpoch, Offset]:
+def _last_epoch_and_offset(directory: PartitionDirectory) -> tuple[LeaderEpoch, Offset]:
     """Return the epoch and the offset of the last batch, which an election compares."""
-    for segment in reversed(segment_files(found.path)):
+    for segment in reversed(segment_files(directory.path)):
         last = last_batch(segment.path)
         if last is not None:
             return last.leader_epoch, last.last_offset
@@ -70,7 +72,7 @@ def _age(found: PartitionDirectory) -> tuple[LeaderEpoch, Offset]:
 
 
 def load_log(
-    found: PartitionDirectory,
+    directory: PartitionDirectory,
     topic: StoredTopic,
     config: BrokerConfig,
     storage: Storage,
@@ -84,20 +86,20 @@ def load_log(
     Raises:
         ImportRefused: the log is damaged, or it has an old message format.
     """
-    name = str(found.partition)
-    files = segment_files(found.path)
+    name = str(directory.partition)
+    files = segment_files(directory.path)
     for file in files:
         content = file_content(file.path)
         content = without_preallocation(content) if file is files[-1] else content
         storage.append(segment_name(name, file.base_offset), content)
     write_compacted(storage, name, _EVERYWHERE, ())
-    if files and found.log_start_offset > files[0].base_offset:
-        write_log_start(storage, name, found.log_start_offset)
+    if files and directory.log_start_offset > files[0].base_offset:
+        write_log_start(storage, name, directory.log_start_offset)
     segments = loaded_segments(storage, name, memory, repair=False)
-    _check(found, segments, storage)
+    _refuse_damaged_log(directory, segments, storage)
     segments.repair()
     return PartitionLog(
-        found.partition,
+        directory.partition,
         topic.topic_id,
         LogConfig.resolve(config, topic.configs),
         storage,
@@ -107,12 +109,14 @@ def load_log(
     )
 
 
-def _check(found: PartitionDirectory, segments: Segments, storage: Storage) -> None:
+def _refuse_damaged_log(
+    directory: PartitionDirectory, segments: Segments, storage: Storage
+) -> None:
     """Accept the torn end of the newest segment: the broker was writing it during the copy."""
     if not segments.lost:
         return
     part = segments.lost[0]
-    file = found.path / part.file.rpartition("/")[2]
+    file = directory.path / part.file.rpartition("/")[2]
     magic = b"".join(storage.read(part.file, part.position + MAGIC_POSITION, 1))
     if part.size > MAGIC_POSITION and magic[0] < MAGIC_V2:
         message = (

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from minikafka.broker.broker import incarnation_id
 from minikafka.cluster.admin.topics import topic_is_ready
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.importing.segment_files import reading_files
+from minikafka.cluster.importing.segment_files import refuse_on_os_error
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
@@ -44,13 +44,13 @@ class Importer:
 
         from minikafka.cluster.importing.partition_directories import find_partitions
 
-        several = [source] if isinstance(source, str | os.PathLike) else source
-        if not isinstance(several, Iterable):
+        paths = [source] if isinstance(source, str | os.PathLike) else source
+        if not isinstance(paths, Iterable):
             raise TypeError(
                 f"import_from must be a directory or a list of them, not {source!r}"
             )
-        with reading_files():
-            self._imported = find_partitions([Path(expand_home(each)) for each in several])
+        with refuse_on_os_error():
+            self._imported = find_partitions([Path(expand_home(path)) for path in paths])
 
     def fill_disks(self, cluster: Brokers, *, has_default_factor: bool) -> None:
         """Fill the disks of the brokers, before they start.
@@ -81,28 +81,30 @@ class Importer:
         if has_default_factor:
             factor = config.default_replication_factor
         generator = cluster.seeds.generator("import")
-        with reading_files():
-            found = newest_copies(self._imported)
+        with refuse_on_os_error():
+            directories = newest_copies(self._imported)
             topics = imported_topics(
-                found.values(), config, factor, lambda: random_id(generator)
+                directories.values(), config, factor, lambda: random_id(generator)
             )
-            files = {partition: MemoryStorage() for partition in found}
+            files = {partition: MemoryStorage() for partition in directories}
             logs = {
-                partition: load_log(each, topics[partition.topic], config, files[partition])
-                for partition, each in found.items()
+                partition: load_log(
+                    directory, topics[partition.topic], config, files[partition]
+                )
+                for partition, directory in directories.items()
             }
         abort_open_transactions(logs.values())
-        brokers = self._registered(cluster)
+        brokers = self._broker_registrations(cluster)
         image = imported_image(config, brokers, topics, logs, factor, generator)
-        disks = hosting.disks({})
-        hosting.put_back(replace(disks, storages=imported_storages(image, logs, files)))
+        disks = hosting.copy_disks({})
+        hosting.restore_disks(replace(disks, storages=imported_storages(image, logs, files)))
         offset = len(brokers) + 1
         image = replace(image, offset=offset)
         checkpoint = metadata_checkpoint(image, _EPOCH, cluster.first_voters, now_ms)
         for broker in brokers:
             store_metadata(hosting.storage(broker), offset, _EPOCH, checkpoint)
 
-    def _registered(self, cluster: Brokers) -> dict[int, BrokerImage]:
+    def _broker_registrations(self, cluster: Brokers) -> dict[int, BrokerImage]:
         """Return the brokers as they will register, with ports that are reserved for them."""
         hosting = cluster.hosting
         brokers = {}
@@ -110,7 +112,9 @@ class Importer:
             listeners = hosting.place(broker, cluster.listeners).listeners
             listeners = hosting.open_ports(listeners)
             cluster.bound_listeners[broker] = listeners
-            advertised = tuple(each.advertised for each in listeners if each.is_advertised)
+            advertised = tuple(
+                listener.advertised for listener in listeners if listener.is_advertised
+            )
             brokers[broker] = BrokerImage(
                 broker,
                 epoch,
@@ -123,9 +127,9 @@ class Importer:
             )
         return brokers
 
-    async def until_ready(self, view: ClusterView, waits: Waits) -> None:
+    async def wait_for_leaders(self, view: ClusterView, waits: Waits) -> None:
         """Wait until each partition has a leader."""
-        for name in {each.partition.topic: None for each in self._imported}:
+        for name in {directory.partition.topic: None for directory in self._imported}:
             topic = view.image().topics[name]
             ready = topic_is_ready(view, name, topic.topic_id)
             await waits.wait_until(ready, timeout=_READY_TIMEOUT_S)

@@ -18,7 +18,7 @@ from minikafka.cluster.importing.imported_logs import (
     newest_copies,
 )
 from minikafka.cluster.importing.partition_directories import find_partitions
-from minikafka.cluster.importing.segment_files import ImportRefused, reading_files
+from minikafka.cluster.importing.segment_files import ImportRefused, refuse_on_os_error
 from minikafka.cluster.snapshots.restored_metadata import metadata_checkpoint, store_metadata
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId
@@ -53,20 +53,24 @@ def import_into(
         raise ImportRefused(message)
     generator = Seeds(cluster_id).generator("import")
     factor = min(3, len(voters))
-    with reading_files():
-        found = newest_copies(find_partitions(sources))
-        topics = imported_topics(found.values(), config, factor, lambda: random_id(generator))
+    with refuse_on_os_error():
+        directories = newest_copies(find_partitions(sources))
+        topics = imported_topics(
+            directories.values(), config, factor, lambda: random_id(generator)
+        )
         memory = LogMemory(_MEMORY_BYTES)
         logs = {
-            partition: load_log(each, topics[partition.topic], config, storage, memory)
-            for partition, each in found.items()
+            partition: load_log(directory, topics[partition.topic], config, storage, memory)
+            for partition, directory in directories.items()
         }
     abort_open_transactions(logs.values())
     brokers = {
         voter: BrokerImage(voter, epoch, ZERO_ID, "", 0, None, fenced=False)
         for epoch, voter in enumerate(sorted(voters), 1)
     }
-    image = _shut_down(imported_image(config, brokers, topics, logs, factor, generator))
+    image = _image_after_shutdown(
+        imported_image(config, brokers, topics, logs, factor, generator)
+    )
     for log in logs.values():
         log.flush()
     checkpoint = metadata_checkpoint(image, _EPOCH, static_voters(tuple(voters)), 0)
@@ -74,15 +78,18 @@ def import_into(
     write_clean_shutdown(storage, brokers[config.node_id].broker_epoch, {})
 
 
-def _shut_down(image: MetadataImage) -> MetadataImage:
+def _image_after_shutdown(image: MetadataImage) -> MetadataImage:
     """Return the metadata after all brokers have shut down: no partition has a leader."""
     topics = {
         name: TopicImage(
             name,
             topic.topic_id,
-            tuple(replace(each, leader=NO_LEADER) for each in topic.partitions),
+            tuple(replace(partition, leader=NO_LEADER) for partition in topic.partitions),
         )
         for name, topic in image.topics.items()
     }
-    brokers = {broker: replace(each, fenced=True) for broker, each in image.brokers.items()}
+    brokers = {
+        broker: replace(registration, fenced=True)
+        for broker, registration in image.brokers.items()
+    }
     return replace(image, offset=len(brokers) + 1, topics=topics, brokers=brokers)

@@ -42,7 +42,7 @@ def find_partitions(sources: Iterable[Path]) -> list[PartitionDirectory]:
     Raises:
         ImportRefused: a source has no partitions, or a file is damaged.
     """
-    found: list[PartitionDirectory] = []
+    replicas: list[PartitionDirectory] = []
     for source in sources:
         if not source.is_dir():
             reason = "is not a directory" if source.exists() else "does not exist"
@@ -50,26 +50,26 @@ def find_partitions(sources: Iterable[Path]) -> list[PartitionDirectory]:
         own = _partition_of(source)
         directories = [source] if own is not None else sorted(source.iterdir())
         partitions = [(path, _partition_of(path)) for path in directories]
-        starts = _log_starts(source if own is None else source.absolute().parent)
-        some = [
+        starts = _read_log_start_offsets(source if own is None else source.absolute().parent)
+        in_source = [
             PartitionDirectory(
                 path,
                 partition,
-                _topic_id(path),
-                {**starts, **_log_starts(path)}.get(partition, 0),
+                _read_topic_id(path),
+                {**starts, **_read_log_start_offsets(path)}.get(partition, 0),
             )
             for path, partition in partitions
             if partition is not None and partition.topic != CLUSTER_METADATA_TOPIC
         ]
-        if not some:
+        if not in_source:
             message = (
                 f"cannot import {source}: it has no partitions of topics. Use a directory that "
                 "log.dirs of a broker names, or the directory of a partition, such as orders-0"
             )
             raise ImportRefused(message)
-        found += some
-    _check_topic_ids(found)
-    return found
+        replicas += in_source
+    _check_topic_ids(replicas)
+    return replicas
 
 
 def _partition_of(path: Path) -> TopicPartition | None:
@@ -82,7 +82,7 @@ def _partition_of(path: Path) -> TopicPartition | None:
     return TopicPartition(name[1], int(name[2]))
 
 
-def _topic_id(path: Path) -> TopicId | None:
+def _read_topic_id(path: Path) -> TopicId | None:
     name = path / _LABEL
     if not name.exists():
         return None
@@ -93,7 +93,7 @@ def _topic_id(path: Path) -> TopicId | None:
         raise ImportRefused(f"cannot import {path}: {error}. {fix}") from error
 
 
-def _log_starts(log_directory: Path) -> dict[TopicPartition, Offset]:
+def _read_log_start_offsets(log_directory: Path) -> dict[TopicPartition, Offset]:
     """Return the log start offsets that are not the base offset of a segment."""
     name = log_directory / _LOG_STARTS
     if not name.is_file():
@@ -105,16 +105,16 @@ def _log_starts(log_directory: Path) -> dict[TopicPartition, Offset]:
         raise ImportRefused(f"cannot import {log_directory}: {error}. {fix}") from error
 
 
-def _check_topic_ids(found: Sequence[PartitionDirectory]) -> None:
+def _check_topic_ids(directories: Sequence[PartitionDirectory]) -> None:
     """Refuse partitions of different topics with the same name."""
     first: dict[str, PartitionDirectory] = {}
-    for each in found:
-        if each.topic_id is None:
+    for directory in directories:
+        if directory.topic_id is None:
             continue
-        other = first.setdefault(each.partition.topic, each)
-        if other.topic_id != each.topic_id:
+        other = first.setdefault(directory.partition.topic, directory)
+        if other.topic_id != directory.topic_id:
             message = (
-                f"{other.path} and {each.path} belong to different topics of the same name. "
+                f"{other.path} and {directory.path} belong to different topics of the same name. "
                 "Import only one of them"
             )
             raise ImportRefused(message)

@@ -29,7 +29,7 @@ class ImportRefused(ValueError):
 
 
 @contextmanager
-def reading_files() -> Iterator[None]:
+def refuse_on_os_error() -> Iterator[None]:
     """Turn an error of the file system into `ImportRefused`."""
     try:
         yield
@@ -47,16 +47,18 @@ class SegmentFile(NamedTuple):
 
 def segment_files(directory: Path) -> list[SegmentFile]:
     """Return the segments of a partition, oldest first."""
-    logs, cleaned, swaps = (_files(directory, suffix) for suffix in (_LOG, _CLEANED, _SWAP))
+    logs, cleaned, swaps = (
+        _files_by_offset(directory, suffix) for suffix in (_LOG, _CLEANED, _SWAP)
+    )
     if cleaned:
         # A segment that is being split: the files of the unfinished part make the others invalid.
         first = min(cleaned)
         swaps = {offset: path for offset, path in swaps.items() if offset < first}
     if swaps:
         start = min(swaps)
-        end = max(_end_offset(*each) for each in swaps.items())
+        end = max(_end_offset(*swap) for swap in swaps.items())
         logs = {offset: path for offset, path in logs.items() if not start <= offset < end}
-    return [SegmentFile(*each) for each in sorted({**logs, **swaps}.items())]
+    return [SegmentFile(*segment) for segment in sorted({**logs, **swaps}.items())]
 
 
 def file_content(path: Path) -> memoryview:
@@ -67,26 +69,26 @@ def file_content(path: Path) -> memoryview:
         return memoryview(mmap(file.fileno(), 0, access=ACCESS_READ))
 
 
-def _files(directory: Path, suffix: str) -> dict[Offset, Path]:
+def _files_by_offset(directory: Path, suffix: str) -> dict[Offset, Path]:
     """Return the files whose names are an offset and this suffix."""
-    found = {}
+    files = {}
     for path in directory.glob(f"*{suffix}"):
         number = path.name.removesuffix(suffix)
         if number.isdecimal():
-            found[int(number)] = path
-    return found
+            files[int(number)] = path
+    return files
 
 
 def last_batch(path: Path) -> Batch | None:
     """Return the last complete batch of a file, or None."""
     content = file_content(path)
-    start, end = _last_frame(content)
+    start, end = _last_batch_bounds(content)
     return Batch(content[start:end]) if end else None
 
 
 def without_preallocation(content: memoryview) -> memoryview:
     """Remove the zeros with which `log.preallocate` fills the active segment of a running broker."""
-    _, end = _last_frame(content)
+    _, end = _last_batch_bounds(content)
     zeros = bytes(1 << 20)
     # The broker may have written the first bytes of the next batch.
     starts = range(end + MAGIC_POSITION, len(content), len(zeros))
@@ -94,7 +96,7 @@ def without_preallocation(content: memoryview) -> memoryview:
     return content[:end] if is_unused else content
 
 
-def _last_frame(content: memoryview) -> tuple[int, int]:
+def _last_batch_bounds(content: memoryview) -> tuple[int, int]:
     """Return the start and the end of the last batch that is complete by its length."""
     start = end = 0
     with suppress(KafkaError):

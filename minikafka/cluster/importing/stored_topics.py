@@ -53,7 +53,7 @@ def stored_topics(log_directory: Path) -> dict[str, StoredTopic] | None:
     if not directory.is_dir():
         return None
     try:
-        return _topics(_payloads(directory))
+        return _replay_topic_records(_read_metadata_records(directory))
     except (
         KafkaError,
         BrokerBug,
@@ -66,18 +66,18 @@ def stored_topics(log_directory: Path) -> dict[str, StoredTopic] | None:
         return None
 
 
-def _payloads(directory: Path) -> Iterator[bytes]:
+def _read_metadata_records(directory: Path) -> Iterator[bytes]:
     """Yield the records of the newest snapshot, and those of the log after it."""
     snapshots = sorted(directory.glob("*.checkpoint"))
     start: Offset = 0
     if snapshots:
         start = int(snapshots[-1].name.partition("-")[0])
-        yield from _records(file_content(snapshots[-1]), 0)
+        yield from _read_record_values(file_content(snapshots[-1]), 0)
     for segment in segment_files(directory):
-        yield from _records(file_content(segment.path), start)
+        yield from _read_record_values(file_content(segment.path), start)
 
 
-def _records(content: memoryview, start: Offset) -> Iterator[bytes]:
+def _read_record_values(content: memoryview, start: Offset) -> Iterator[bytes]:
     """Yield the records from an offset on, up to a torn or damaged batch."""
     position = 0
     while position < len(content):
@@ -94,11 +94,11 @@ def _records(content: memoryview, start: Offset) -> Iterator[bytes]:
             yield from (record.value or b"" for record in decode_records(batch))
 
 
-def _topics(payloads: Iterable[bytes]) -> dict[str, StoredTopic]:
+def _replay_topic_records(payloads: Iterable[bytes]) -> dict[str, StoredTopic]:
     topics: dict[TopicId, tuple[str, StoredTopic]] = {}
     configs: dict[str, dict[str, str]] = {}
     for payload in payloads:
-        match _decoded(payload):
+        match _decode_metadata_record(payload):
             case TopicCreated(topic=name, topic_id=topic_id):
                 topics[topic_id] = name, StoredTopic(topic_id)
             case PartitionCreated(topic_id=topic_id, partition=number) if topic_id in topics:
@@ -118,7 +118,7 @@ def _topics(payloads: Iterable[bytes]) -> dict[str, StoredTopic]:
     return dict(topics.values())
 
 
-def _decoded(payload: bytes) -> object:
+def _decode_metadata_record(payload: bytes) -> object:
     """Return a record of interest; other records of Kafka are None."""
     if payload[:1] != bytes((_FRAME_VERSION,)):
         return decode_record(payload)

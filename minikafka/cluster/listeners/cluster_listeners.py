@@ -31,16 +31,16 @@ class ClusterListeners(Struct, frozen=True):
     step: int = 1
     first_id: int = 1
 
-    def of(self, broker: int) -> tuple[ClientListener, ...]:
+    def for_broker(self, broker: int) -> tuple[ClientListener, ...]:
         """Return the listeners of a broker."""
         above = (broker - self.first_id) * self.step
         return tuple(
             replace(
-                each,
-                port=each.port and each.port + above,
-                advertised_port=each.advertised_port and each.advertised_port + above,
+                listener,
+                port=listener.port and listener.port + above,
+                advertised_port=listener.advertised_port and listener.advertised_port + above,
             )
-            for each in self.first
+            for listener in self.first
         )
 
 
@@ -94,9 +94,11 @@ def listeners_of(
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
         listeners = listeners_at(host, port, listeners, advertised_host, protocol)
-    found = ClusterListeners(listeners, _step(listeners, brokers), config.node_id)
-    _check_ports(found, brokers)
-    return found
+    cluster_listeners = ClusterListeners(
+        listeners, _port_step(listeners, brokers), config.node_id
+    )
+    _check_ports(cluster_listeners, brokers)
+    return cluster_listeners
 
 
 def listeners_at(
@@ -119,7 +121,7 @@ def listeners_at(
         protocol: security of the listener if nothing is configured, and its name.
     """
     host = "127.0.0.1" if host is None else host
-    first = next((each for each in configured if each.is_advertised), None)
+    first = next((listener for listener in configured if listener.is_advertised), None)
     if first is None:
         return (
             ClientListener(host, port or 0, advertised_host, name=protocol, protocol=protocol),
@@ -127,17 +129,20 @@ def listeners_at(
     moved = replace(first, host=host, port=port or 0)
     if protocol != "PLAINTEXT":
         return (replace(moved, protocol=protocol),)
-    if all(each.protocol == "PLAINTEXT" for each in configured):
+    if all(listener.protocol == "PLAINTEXT" for listener in configured):
         return (moved,)
     return tuple(
-        moved if each is first else replace(each, host=host, port=0) for each in configured
+        moved if listener is first else replace(listener, host=host, port=0)
+        for listener in configured
     )
 
 
-def _step(listeners: tuple[ClientListener, ...], brokers: int) -> int:
+def _port_step(listeners: tuple[ClientListener, ...], brokers: int) -> int:
     """Return 1, or more if the next port of one listener would be a port of another one."""
-    bound = {each.port for each in listeners if each.port}
-    advertised = {each.advertised_port for each in listeners if each.advertised_port}
+    bound = {listener.port for listener in listeners if listener.port}
+    advertised = {
+        listener.advertised_port for listener in listeners if listener.advertised_port
+    }
     return next(
         step
         for step in count(1)
@@ -151,8 +156,11 @@ def _step(listeners: tuple[ClientListener, ...], brokers: int) -> int:
 
 def _check_ports(listeners: ClusterListeners, brokers: int) -> None:
     highest = _PORT_MAX - (brokers - 1) * listeners.step
-    for each in listeners.first:
-        for name, port in (("port", each.port), ("the advertised port", each.advertised_port)):
+    for listener in listeners.first:
+        for name, port in (
+            ("port", listener.port),
+            ("the advertised port", listener.advertised_port),
+        ):
             if not 0 <= port <= highest:
                 message = f"{name} must be between 0 and {highest} for {brokers} brokers"
                 raise ValueError(f"{message}, not {port}")

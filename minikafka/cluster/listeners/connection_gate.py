@@ -32,47 +32,53 @@ class ConnectionGate:
         self._waiting: dict[int, Connection] = {}
         self._wake_ms: int | None = None
         for listener, connection in open_connections:
-            self._quotas.count(connection.number, listener, _address(connection.peer_host))
+            self._quotas.count(
+                connection.number, listener, _normalize_address(connection.peer_host)
+            )
 
-    def arrived(self, listener: str, connection: Connection) -> None:
+    def on_connection_made(self, listener: str, connection: Connection) -> None:
         """Admit a new connection, now or later, or close it."""
         connection.mute()
         self._waiting[connection.number] = connection
-        self._quotas.arrive(connection.number, listener, _address(connection.peer_host))
-        self._go_on()
+        self._quotas.arrive(
+            connection.number, listener, _normalize_address(connection.peer_host)
+        )
+        self._admit_waiting()
 
-    def lost(self, number: int) -> None:
+    def on_connection_lost(self, number: int) -> None:
         """Let another connection take the place of one that has closed."""
         self._waiting.pop(number, None)
         self._quotas.leave(number)
-        self._go_on()
+        self._admit_waiting()
 
-    def _go_on(self) -> None:
+    def _admit_waiting(self) -> None:
         now_ms = self._broker.clock.monotonic_ms()
         decided, next_ms = self._quotas.admissions(now_ms)
-        for each in decided:
-            connection = self._waiting.pop(each.number)
-            if each.admitted:
+        for admission in decided:
+            connection = self._waiting.pop(admission.number)
+            if admission.admitted:
                 connection.unmute()
-            elif each.delay_ms:
-                self._at(now_ms + each.delay_ms, connection)
+            elif admission.delay_ms:
+                self._schedule_close_or_retry(now_ms + admission.delay_ms, connection)
             else:
                 connection.refuse("its address has reached max.connections.per.ip")
         if next_ms is not None and (self._wake_ms is None or next_ms < self._wake_ms):
             self._wake_ms = next_ms
-            self._at(next_ms)
+            self._schedule_close_or_retry(next_ms)
 
-    def _at(self, deadline_ms: int, closing: Connection | None = None) -> None:
+    def _schedule_close_or_retry(
+        self, deadline_ms: int, closing: Connection | None = None
+    ) -> None:
         """At the deadline, close `closing`; without it, check the waiting connections again."""
 
-        def fire() -> None:
+        def close_or_retry() -> None:
             if closing is not None:
                 closing.refuse("its address exceeds the quota connection_creation_rate")
             else:
                 self._wake_ms = None
-                self._go_on()
+                self._admit_waiting()
 
-        self._broker.purgatory.watch(Alarm(deadline_ms, fire), (), deadline_ms)
+        self._broker.purgatory.watch(Alarm(deadline_ms, close_or_retry), (), deadline_ms)
 
     def _limits(self, listener: str) -> ConnectionLimits:
         image = self._broker.image
@@ -87,40 +93,46 @@ class ConnectionGate:
             listener_count_max=configs.get_int("max.connections"),
             listener_rate_max=configs.get_int("max.connection.creation.rate"),
             address_count_max=broker.get_int("max.connections.per.ip"),
-            address_counts=_counts(broker.text("max.connections.per.ip.overrides") or ""),
-            address_rates=_rates(image),
+            address_counts=_parse_per_ip_overrides(
+                broker.text("max.connections.per.ip.overrides") or ""
+            ),
+            address_rates=_creation_rates_by_ip(image),
         )
 
 
-def _counts(text: str) -> dict[str, int]:
+def _parse_per_ip_overrides(text: str) -> dict[str, int]:
     """Return the limits in max.connections.per.ip.overrides.
 
-    >>> _counts("10.0.0.1:5, ::1:7")
+    >>> _parse_per_ip_overrides("10.0.0.1:5, ::1:7")
     {'10.0.0.1': 5, '::1': 7}
     """
-    pairs = (each.rpartition(":") for each in text.split(",") if each.strip())
-    return {_address(name.strip()): int(count) for name, _, count in pairs}
+    pairs = (entry.rpartition(":") for entry in text.split(",") if entry.strip())
+    return {_normalize_address(name.strip()): int(count) for name, _, count in pairs}
 
 
-def _rates(image: MetadataImage) -> dict[str, float]:
+def _creation_rates_by_ip(image: MetadataImage) -> dict[str, float]:
     return {
-        _address(entity.ip): values["connection_creation_rate"]
+        _normalize_address(entity.ip): values["connection_creation_rate"]
         for entity, values in image.client_quotas.items()
         if entity.ip is not None and "connection_creation_rate" in values
     }
 
 
-def _address(text: str) -> str:
+def _normalize_address(text: str) -> str:
     """Return an address in one form, so that equal addresses are equal texts.
 
-    >>> _address("::ffff:127.0.0.1"), _address("localhost"), _address("")
+    >>> (
+    ...     _normalize_address("::ffff:127.0.0.1"),
+    ...     _normalize_address("localhost"),
+    ...     _normalize_address(""),
+    ... )
     ('127.0.0.1', '127.0.0.1', '')
     """
     if text == "localhost":
         return "127.0.0.1"
     try:
-        found = ipaddress.ip_address(text)
+        address = ipaddress.ip_address(text)
     except ValueError:
         return text
-    mapped = found.ipv4_mapped if isinstance(found, ipaddress.IPv6Address) else None
-    return str(mapped or found)
+    mapped = address.ipv4_mapped if isinstance(address, ipaddress.IPv6Address) else None
+    return str(mapped or address)

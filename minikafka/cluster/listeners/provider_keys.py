@@ -61,7 +61,7 @@ class ProviderKeys:
         if scheme not in ("file", "http", "https"):
             raise ConfigError(f"{KEY_SET} must begin with https:, http: or file:, not {url}")
         self._is_file = scheme == "file"
-        self._context = _provider_context(configs) if scheme == "https" else None
+        self._context = _provider_tls_context(configs) if scheme == "https" else None
         self._period_ms = configs.get_int(
             "sasl.oauthbearer.jwks.endpoint.refresh.ms", "OAUTHBEARER"
         )
@@ -72,22 +72,24 @@ class ProviderKeys:
     async def load(self) -> None:
         """Read the keys; raise ConfigError if they cannot be read or used."""
         if self._is_file:
-            self._take(self._read())
+            self._use_key_set(self._read_key_set())
         else:
             # The provider may be a server in the same event loop.
-            self._take(await asyncio.get_running_loop().run_in_executor(None, self._read))
+            self._use_key_set(
+                await asyncio.get_running_loop().run_in_executor(None, self._read_key_set)
+            )
 
-    async def keep_current(self) -> None:
+    async def refresh_periodically(self) -> None:
         """Read a URL again after each period of the broker's clock, until the broker stops."""
         while not self._is_file:
             await self._broker().purgatory.pause(max(self._period_ms, _PAUSE_MS_MIN))
-            await self._load_again()
+            await self._reload()
 
     def check(self, header: dict[str, Any], signed: bytes, signature: bytes) -> None:
         """Check a signature; see `SignatureCheck`."""
         try:
             if self._is_file:
-                self._take(self._read())
+                self._use_key_set(self._read_key_set())
         except ConfigError as error:
             logger.warning("the former keys stay in use: %s", error)
         assert self._check is not None
@@ -99,16 +101,16 @@ class ProviderKeys:
             is_due = self._next_request_ms is None or now_ms >= self._next_request_ms
             if is_due and not self._is_file:
                 self._next_request_ms = now_ms + _PAUSE_MS_MIN
-                broker.work.spawn(self._load_again())
+                broker.work.spawn(self._reload())
             raise
 
-    async def _load_again(self) -> None:
+    async def _reload(self) -> None:
         try:
             await self.load()
         except ConfigError as error:
             logger.warning("the former keys stay in use: %s", error)
 
-    def _take(self, data: bytes) -> None:
+    def _use_key_set(self, data: bytes) -> None:
         from minikafka.core.security.sasl.json_web_keys import signature_check
 
         if data == self._data:
@@ -120,7 +122,7 @@ class ProviderKeys:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
             raise ConfigError(f"{KEY_SET}={self._url}: {error}{hint}") from error
 
-    def _read(self) -> bytes:
+    def _read_key_set(self) -> bytes:
         from http.client import HTTPException
 
         try:
@@ -136,7 +138,7 @@ class ProviderKeys:
             raise ConfigError(f"cannot read {KEY_SET}={self._url}: {reason}{fix}") from error
 
 
-def _provider_context(configs: ListenerConfigs) -> ssl.SSLContext:
+def _provider_tls_context(configs: ListenerConfigs) -> ssl.SSLContext:
     """Return the TLS settings for the provider: as in Kafka, the `ssl.*` options of JAAS."""
     from minikafka.broker.net.tls.client_context import client_context
 

@@ -29,9 +29,12 @@ class ReservedPorts:
 
         Port 0 stays if none can be reserved.
         """
-        return tuple(each if each.port else self._reserved(each) for each in listeners)
+        return tuple(
+            listener if listener.port else self._reserve_port(listener)
+            for listener in listeners
+        )
 
-    def _reserved(self, listener: ClientListener) -> ClientListener:
+    def _reserve_port(self, listener: ClientListener) -> ClientListener:
         sockets = _bind(listener.host) if IS_LINUX else []
         if not sockets:
             return listener

@@ -117,24 +117,24 @@ def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
     text = configs.own_text("sasl.jaas.config", _MECHANISM)
     options = {} if text is None else login_module(text).options
 
-    def option(name: str) -> str:
+    def jaas_option(name: str) -> str:
         return options.get(_OPTION + name, "").strip()
 
-    skew = option("AllowableClockSkewMs") or "0"
+    skew = jaas_option("AllowableClockSkewMs") or "0"
     if not (skew.isdecimal() and len(skew) <= len(str(2**31))):
         raise ConfigError(
             f"the JAAS option {_OPTION}AllowableClockSkewMs must be a number of at least 0, "
             f"not {skew!r}"
         )
     return TokenRules(
-        option("PrincipalClaimName") or "sub",
-        option("ScopeClaimName") or "scope",
-        option("RequiredScope").split(),
+        jaas_option("PrincipalClaimName") or "sub",
+        jaas_option("ScopeClaimName") or "scope",
+        jaas_option("RequiredScope").split(),
         int(skew),
     )
 
 
-def _java_order(text: str) -> int:
+def _java_hash_bucket(text: str) -> int:
     """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
     value = java_hash(text) & 0xFFFFFFFF
     return (value ^ value >> 16) % 16
@@ -181,12 +181,12 @@ class SaslListener:
             self._keys = ProviderKeys(url, configs, self._broker)
             await self._keys.load()
 
-    def begin(self) -> None:
+    def start(self) -> None:
         """Read the users, and keep the key set current while the broker runs."""
         for mechanism in self.mechanisms():
             self._read_logins(mechanism)
         if self._keys is not None:
-            self._broker().work.spawn(self._keys.keep_current())
+            self._broker().work.spawn(self._keys.refresh_periodically())
 
     # the frames
 
@@ -197,10 +197,12 @@ class SaslListener:
         assert isinstance(session, SaslSession)
         now_ms = broker.clock.monotonic_ms()
         if not session.is_complete and len(frame) > self._configs().get_int(_SIZE_MAX):
-            self._refuse(slot, f"it sent {len(frame)} bytes before its login; see {_SIZE_MAX}")
+            self._close_after_delay(
+                slot, f"it sent {len(frame)} bytes before its login; see {_SIZE_MAX}"
+            )
             return
         if session.takes_raw_tokens:
-            self._on_token(bytes(frame), session, slot)
+            self._on_raw_token(bytes(frame), session, slot)
             return
         key = int.from_bytes(frame[:2])
         version = int.from_bytes(frame[2:4])
@@ -214,18 +216,20 @@ class SaslListener:
         else:
             name = SERVED[key].name if key in SERVED else str(key)
             reason = f"Unexpected Kafka request of type {name} during SASL handshake."
-            self._refuse(slot, reason, frame)
+            self._close_after_delay(slot, reason, frame)
 
-    def _on_token(self, token: bytes, session: SaslSession, slot: Slot) -> None:
+    def _on_raw_token(self, token: bytes, session: SaslSession, slot: Slot) -> None:
         clock = self._broker().clock
         try:
             response, _ = session.authenticate(token, clock.monotonic_ms(), clock.wall_ms())
         except AuthenticationRefused as error:
-            self._refuse(slot, str(error))
+            self._close_after_delay(slot, str(error))
         else:
             slot.answer([LENGTH.pack(len(response)) + response])
 
-    def _refuse(self, slot: Slot, reason: str, frame: memoryview | None = None) -> None:
+    def _close_after_delay(
+        self, slot: Slot, reason: str, frame: memoryview | None = None
+    ) -> None:
         """Close a connection after the delay that slows down guessing."""
 
         async def close() -> None:
@@ -241,7 +245,9 @@ class SaslListener:
     def mechanisms(self) -> tuple[str, ...]:
         """Return the names of the enabled mechanisms that minikafka has."""
         enabled = self._configs().items("sasl.enabled.mechanisms")
-        return tuple(sorted((each for each in enabled if each in MECHANISMS), key=_java_order))
+        return tuple(
+            sorted((name for name in enabled if name in MECHANISMS), key=_java_hash_bucket)
+        )
 
     def session_ms_max(self, mechanism: str) -> int:
         """Return for how long a client is authenticated; 0 if there is no limit."""
@@ -256,7 +262,7 @@ class SaslListener:
         if mechanism == "PLAIN":
             return PlainExchange(self._passwords)
         if mechanism == "OAUTHBEARER":
-            return OauthExchange(self._bearer)
+            return OauthExchange(self._validate_bearer_token)
         find = partial(self._scram_account, SCRAM_MECHANISMS[mechanism])
         return ScramExchange(mechanism, find, self._chance, self._broker().config.release)
 
@@ -274,7 +280,7 @@ class SaslListener:
         except ConfigError as error:
             logger.warning("%s keeps its former logins: %s", mechanism, error)
 
-    def _bearer(self, token: str, wall_ms: int) -> BearerUser:
+    def _validate_bearer_token(self, token: str, wall_ms: int) -> BearerUser:
         try:
             if self._rules is None:
                 raise TokenRejected("OAUTHBEARER was not enabled when the broker started")
@@ -299,5 +305,5 @@ class SaslListener:
 
             salt = self._chance.randbytes(_SALT_LENGTH)
             return token_account(image, name, mechanism, salt)
-        found = image.scram_credentials.get((name, mechanism))
-        return None if found is None else ScramAccount(name, found)
+        credential = image.scram_credentials.get((name, mechanism))
+        return None if credential is None else ScramAccount(name, credential)

@@ -133,7 +133,7 @@ class SecureListener:
         if self._sasl is not None:
             await self._sasl.load_keys(self._listener.name, config)
 
-    def check(self) -> None:
+    def load_credentials(self) -> None:
         """Read the certificates and the users, before the first client connects.
 
         Raises:
@@ -142,7 +142,7 @@ class SecureListener:
         if self._has_tls:
             self._tls_context()
         if self._sasl is not None:
-            self._sasl.begin()
+            self._sasl.start()
 
     def use_key(self, pem: bytes) -> None:
         """Use this key and its certificate, until the configs or files of TLS change."""
@@ -166,7 +166,7 @@ class SecureListener:
         from minikafka.broker.net.tls.tls_transport import TlsTransport
 
         return TlsTransport(
-            self._tls_context(), connection, partial(self._identify, connection)
+            self._tls_context(), connection, partial(self._on_tls_handshake, connection)
         )
 
     def _tls_context(self) -> ssl.SSLContext:
@@ -174,7 +174,7 @@ class SecureListener:
         configs = self._configs
         present = (
             *map(configs.text, _OF_TLS),
-            *(_changed_ns(configs.text(each)) for each in _FILES),
+            *(_modified_time_ns(configs.text(name)) for name in _FILES),
         )
         if present != self._context_of:
             from minikafka.broker.net.tls.server_context import server_context
@@ -191,7 +191,7 @@ class SecureListener:
         assert self._context is not None
         return self._context
 
-    def _identify(self, connection: Connection, tls: ssl.SSLObject) -> None:
+    def _on_tls_handshake(self, connection: Connection, tls: ssl.SSLObject) -> None:
         """Check the result of a handshake, and set the user if the client has a certificate."""
         from minikafka.broker.net.tls.server_context import has_expired, suite_is_enabled
 
@@ -220,7 +220,7 @@ class SecureListener:
             connection.session = Session(Principal(name))
 
 
-def _changed_ns(path: str | None) -> int:
+def _modified_time_ns(path: str | None) -> int:
     """Return when a file was changed; 0 if there is none."""
     try:
         return os.stat(path).st_mtime_ns if path else 0

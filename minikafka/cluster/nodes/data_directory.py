@@ -68,7 +68,9 @@ class DataDirectory:
         try:
             meta = path / _META
             if meta.exists() and (text := meta.read_text("utf-8", "replace")):
-                self.cluster_id, self.id = self._check(text, node_id, cluster_id)
+                self.cluster_id, self.id = self._validate_meta_properties(
+                    text, node_id, cluster_id
+                )
             else:
                 self.cluster_id = cluster_id or default_cluster_id
                 self.id = new_id()
@@ -82,7 +84,7 @@ class DataDirectory:
         # Use a storage, so that this file is replaced atomically like the broker's other files.
         with closing(FileStorage(self.path, ignored=(_LOCK,))) as meta:
             self._refuse_foreign_files(meta)
-            write_checkpoint(meta, _META, self._text(node_id, self.id))
+            write_checkpoint(meta, _META, self._meta_properties_text(node_id, self.id))
         fsync_directory(self.path.parent)
 
     def watched_storage(
@@ -93,13 +95,13 @@ class DataDirectory:
 
         def check() -> None:
             self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
-            storage.check(self._check_presence)
+            storage.check(self._check_not_deleted)
 
         self._stop_watching()
         self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
         return storage
 
-    def _check_presence(self) -> None:
+    def _check_not_deleted(self) -> None:
         lock = self.path / _LOCK
         if not lock.exists() or not os.path.samestat(lock.stat(), os.fstat(self._lock)):
             raise OSError(errno.ENOENT, "the directory was deleted or replaced")
@@ -130,13 +132,15 @@ class DataDirectory:
             )
             raise DataDirectoryRefused(message)
 
-    def _text(self, node_id: int, directory_id: UUID) -> str:
+    def _meta_properties_text(self, node_id: int, directory_id: UUID) -> str:
         return (
             f"version={_VERSION}\ncluster.id={self.cluster_id}\nnode.id={node_id}\n"
             f"directory.id={short_id(directory_id)}\n"
         )
 
-    def _check(self, text: str, node_id: int, cluster_id: str | None) -> tuple[str, UUID]:
+    def _validate_meta_properties(
+        self, text: str, node_id: int, cluster_id: str | None
+    ) -> tuple[str, UUID]:
         """Return the ids of cluster and directory in the directory's `meta.properties`."""
         if text.startswith("#"):  # Java's Properties begin with the date
             message = (

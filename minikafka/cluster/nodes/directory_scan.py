@@ -27,23 +27,23 @@ def _scan(path: str, prefix: str, targets: set[Path]) -> Iterator[tuple[str, int
         entries = list(listing)
     for entry in entries:
         name = prefix + entry.name
-        if entry.is_symlink() and _is_of_log(name):
-            _check_link(Path(entry.path), name, targets)
+        if entry.is_symlink() and _belongs_to_log(name):
+            _check_symlink(Path(entry.path), name, targets)
         try:
             if entry.is_file():
                 yield name, entry.stat().st_size
             elif entry.is_dir() and prefix.count("/") < _DEPTH_MAX:
                 yield from _scan(entry.path, f"{name}/", targets)
         except OSError:
-            if _is_of_log(name):  # others, such as lost+found, need not be readable
+            if _belongs_to_log(name):  # others, such as lost+found, need not be readable
                 raise
 
 
-def _is_of_log(name: str) -> bool:
+def _belongs_to_log(name: str) -> bool:
     return is_log_name(name.lstrip("+")) or is_own_file(name.lstrip("+"))
 
 
-def _check_link(link: Path, name: str, targets: set[Path]) -> None:
+def _check_symlink(link: Path, name: str, targets: set[Path]) -> None:
     """Refuse a link to a disk that is not mounted, and one that gives a log two writers."""
     target = Path(os.path.realpath(link))
     if not target.exists():

@@ -70,7 +70,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
     """
     path = Path(expand_home(folder))
     file = path / CLUSTER_FILE
-    with _refusals(path):
+    with _refuse_on_os_error(path):
         names = sorted(os.listdir(path)) if path.exists() else []
         if CLUSTER_FILE in names:
             try:
@@ -92,7 +92,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
 
 
 @contextmanager
-def _refusals(path: Path) -> Iterator[None]:
+def _refuse_on_os_error(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
@@ -130,7 +130,7 @@ class FileHosting(LocalHosting):
         """
         path = self.path
         stored_cluster(path)  # leaves no lock file in a folder that is refused
-        with _refusals(path):
+        with _refuse_on_os_error(path):
             path.mkdir(parents=True, exist_ok=True)
             self._lock = open_locked(path / ".lock")
         if self._lock is None:
@@ -141,7 +141,7 @@ class FileHosting(LocalHosting):
         stored = stored_cluster(path)
         if stored is None or not stored.runs:
             for broker in stored.racks if stored else ():
-                self._erase(broker)
+                self._erase_directory(broker)
             self.stored = new
             self.save()
             disks = {broker: self.directory_id(broker) for broker in new.first_brokers}
@@ -161,7 +161,7 @@ class FileHosting(LocalHosting):
         for broker in stored.racks:
             # A voter with an empty folder keeps its vote, because the start compares the logs of
             # all voters. A sole voter would begin an empty cluster.
-            self._directory(broker, stored.first_voters.get(broker) if count > 1 else None)
+            self._open_directory(broker, stored.first_voters.get(broker) if count > 1 else None)
         return stored
 
     def _check_folders(self) -> None:
@@ -184,7 +184,7 @@ class FileHosting(LocalHosting):
         stored = self.stored
         new = self.path / f".{CLUSTER_FILE}"
         stored.last_broker = max(stored.last_broker, *stored.racks)
-        with _refusals(self.path):
+        with _refuse_on_os_error(self.path):
             with new.open("wb") as file:
                 file.write(msgspec.json.format(msgspec.json.encode(stored)))
                 file.flush()
@@ -192,28 +192,30 @@ class FileHosting(LocalHosting):
             new.replace(self.path / CLUSTER_FILE)
             fsync_directory(self.path)
 
-    def explain(self, broker: int, error: BaseException) -> None:
+    def raise_if_files_failed(self, broker: int, error: BaseException) -> None:
         """Raise DataDirectoryRefused if its files are why a broker did not start."""
         if isinstance(error, DamagedFile):
             raise DataDirectoryRefused(f"{self._folder(broker)}/{error}") from error
         if broker in self._failures:
-            with _refusals(self._folder(broker)):
+            with _refuse_on_os_error(self._folder(broker)):
                 raise self._failures[broker]
 
     def directory_id(self, broker: int) -> UUID:
         """Return the id of the broker's data directory."""
-        return self._directory(broker).id
+        return self._open_directory(broker).id
 
     def storage(self, broker: int) -> FileStorage:
         """Return the files of a broker."""
-        return self._directory(broker).storage
+        return self._open_directory(broker).storage
 
     def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a place in this process, with the broker's data directory."""
-        directory = self._directory(broker)
+        directory = self._open_directory(broker)
         return replace(
             super().place(broker, listeners),
-            storage=directory.watched_storage(self.time, partial(self._on_failure, broker)),
+            storage=directory.watched_storage(
+                self.time, partial(self._on_disk_failure, broker)
+            ),
             log_directory=directory.id,
             is_from_files=broker in self._from_files,
         )
@@ -223,7 +225,7 @@ class FileHosting(LocalHosting):
         if broker in self._halting:
             await self._halting.pop(broker)
         left = self.storage(broker).sizes() if broker in self._open else None
-        self._release(broker)
+        self._close_directory(broker)
         if self.storage(broker).sizes() == left:
             self._from_files.discard(broker)
         else:
@@ -232,15 +234,15 @@ class FileHosting(LocalHosting):
 
     def replace_disk(self, broker: int) -> None:
         """Delete the files of a stopped broker."""
-        self._erase(broker)
+        self._erase_directory(broker)
         super().replace_disk(broker)
-        self._directory(broker)
+        self._open_directory(broker)
 
-    def put_back(self, disks: Disks) -> None:
+    def restore_disks(self, disks: Disks) -> None:
         """Copy imported logs to the empty data directories."""
         for broker, source in disks.storages.items():
             target = self.storage(broker)
-            with _refusals(self._folder(broker)):
+            with _refuse_on_os_error(self._folder(broker)):
                 for name in source.list(""):
                     target.append(name, b"".join(source.read(name, 0, source.size(name))))
                     target.fsync(name)
@@ -252,7 +254,7 @@ class FileHosting(LocalHosting):
             self._restore_handler()
             self._restore_handler = None
         for broker in tuple(self._open):
-            self._release(broker)
+            self._close_directory(broker)
         lock = self._lock
         self._lock = None
         if lock is not None:
@@ -262,12 +264,12 @@ class FileHosting(LocalHosting):
     def _folder(self, broker: int) -> Path:
         return self.path / f"broker-{broker}"
 
-    def _directory(self, broker: int, id_if_empty: UUID | None = None) -> DataDirectory:
+    def _open_directory(self, broker: int, id_if_empty: UUID | None = None) -> DataDirectory:
         if broker not in self._open:
             folder = self._folder(broker)
             cluster_id = self.stored.cluster_id
             new_id = id_if_empty or self._directories.id(broker)
-            with _refusals(folder):
+            with _refuse_on_os_error(folder):
                 self._open[broker] = DataDirectory(
                     folder,
                     broker,
@@ -277,21 +279,21 @@ class FileHosting(LocalHosting):
                 )
         return self._open[broker]
 
-    def _release(self, broker: int) -> None:
+    def _close_directory(self, broker: int) -> None:
         self._failures.pop(broker, None)
         if broker in self._open:
             self._open.pop(broker).close()
 
-    def _erase(self, broker: int) -> None:
-        self._release(broker)
+    def _erase_directory(self, broker: int) -> None:
+        self._close_directory(broker)
         if self._folder(broker).exists():
-            with _refusals(self._folder(broker)):
+            with _refuse_on_os_error(self._folder(broker)):
                 target = self._folder(broker).resolve()
                 shutil.rmtree(target)
                 if self._folder(broker).is_symlink():
                     target.mkdir()
 
-    def _hide_consequences(self) -> None:
+    def _silence_storage_errors(self) -> None:
         """Keep the loop from printing a traceback for each part that uses a failed disk."""
         if self._restore_handler is not None:
             return
@@ -299,17 +301,17 @@ class FileHosting(LocalHosting):
         former = loop.get_exception_handler()
         report = former or type(loop).default_exception_handler
 
-        def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        def handle_exception(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
             if not (self._failures and is_storage_error(context.get("exception"))):
                 report(loop, context)
 
-        loop.set_exception_handler(handle)
+        loop.set_exception_handler(handle_exception)
         self._restore_handler = partial(loop.set_exception_handler, former)
 
-    def _on_failure(self, broker: int, error: OSError) -> None:
+    def _on_disk_failure(self, broker: int, error: OSError) -> None:
         """Halt a broker whose disk has failed, as Kafka does. The others go on."""
         self._failures[broker] = error
-        self._hide_consequences()
+        self._silence_storage_errors()
         if not (self.path / CLUSTER_FILE).exists():
             if not self.deleted.is_set():
                 logger.error("%s was deleted or moved, so the brokers halt", self.path)

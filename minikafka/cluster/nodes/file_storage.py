@@ -73,7 +73,7 @@ class FileStorage:
                     name = stored.lstrip(_PREFIX)
                     self._prefixes[_directory(name)] = stored.removesuffix(name)
                 # The file's writer may have died before making it durable.
-                self._add(name, file := _File(size, entry_durable=False))
+                self._track_file(name, file := _File(size, entry_durable=False))
                 file.durable_size = file.size
         self._unflushed.update(self._directories)
         self._descriptors = OpenFiles()
@@ -170,21 +170,21 @@ class FileStorage:
         source = self._path(old)
         target = self._path(new)
         if new not in self._files and os.path.lexists(target):
-            raise _unread(new)
+            raise _unexpected_file_error(new)
         is_move = _directory(old) != _directory(new)
         if is_move and any(map(os.path.islink, (source, source.parent, target.parent.parent))):
             self._move_by_copy(old, new)  # a link may lead to another file system
             return
         os.replace(source, target)
-        self._forget(old)
-        self._forget(new)
-        self._add(new, file)
+        self._untrack_file(old)
+        self._untrack_file(new)
+        self._track_file(new, file)
         if is_move or len(self._directories[_directory(new)]) > 1:
             self._fsync_entries(new)
         else:
             fsync_directory(target.parent)
         if is_move:
-            self._left(_directory(old))
+            self._finish_deletion(_directory(old))
 
     def _move_by_copy(self, old: str, new: str) -> None:
         self.delete(new)
@@ -197,8 +197,8 @@ class FileStorage:
         if name in self._files:
             self._descriptors.close_file(name)
             self._path(name).unlink()
-            self._forget(name)
-            self._left(_directory(name))
+            self._untrack_file(name)
+            self._finish_deletion(_directory(name))
 
     def list(self, prefix: str) -> list[str]:
         """Return the sorted names with a prefix; fast if the prefix is a directory ending in `/`."""
@@ -225,17 +225,17 @@ class FileStorage:
         try:
             descriptor = open_file(self._path(name), os.O_APPEND | os.O_CREAT | os.O_EXCL)
         except FileExistsError:
-            raise _unread(name) from None
+            raise _unexpected_file_error(name) from None
         self._descriptors.add(name, descriptor)
         file = _File(0, entry_durable=False)
-        self._add(name, file)
+        self._track_file(name, file)
         return file
 
     def _make_directory(self, name: str) -> None:
         directory = _directory(name)
         if directory and directory not in self._directories:
             prefix = _PREFIX if is_device_name(directory[:-1]) else ""
-            while self._is_taken(self._root / (prefix + directory)):
+            while self._collides_by_case(self._root / (prefix + directory)):
                 prefix += _PREFIX
             if prefix:
                 self._prefixes[directory] = prefix
@@ -244,12 +244,12 @@ class FileStorage:
                 path.mkdir(exist_ok=True)
             self._unflushed.add(directory)
 
-    def _is_taken(self, path: Path) -> bool:
+    def _collides_by_case(self, path: Path) -> bool:
         """Return True if the file system takes a new directory for one that has files."""
         lower = f"{path.name.lstrip(_PREFIX).lower()}/"
         return path.exists() and any(
-            each.lower() == lower and path.samefile(self._path(each))
-            for each in self._directories
+            directory.lower() == lower and path.samefile(self._path(directory))
+            for directory in self._directories
         )
 
     def _open(self, name: str) -> int:
@@ -274,7 +274,7 @@ class FileStorage:
             self._unflushed.discard(_directory(name))
         self._files[name].entry_durable = True
 
-    def _left(self, directory: str) -> None:
+    def _finish_deletion(self, directory: str) -> None:
         """Make a deletion durable; delete the directory, too, if it is empty."""
         path = self._path(directory)
         if directory and directory not in self._directories and not path.is_symlink():
@@ -289,11 +289,11 @@ class FileStorage:
             path = path.parent
         fsync_directory(path)
 
-    def _add(self, name: str, file: _File) -> None:
+    def _track_file(self, name: str, file: _File) -> None:
         self._files[name] = file
         self._directories.setdefault(_directory(name), {})[name] = None
 
-    def _forget(self, name: str) -> None:
+    def _untrack_file(self, name: str) -> None:
         if self._files.pop(name, None) is not None:
             directory = _directory(name)
             names = self._directories[directory]
@@ -302,7 +302,7 @@ class FileStorage:
                 del self._directories[directory]
 
 
-def _unread(name: str) -> OSError:
+def _unexpected_file_error(name: str) -> OSError:
     return OSError(errno.EEXIST, f"{name} has appeared since the broker read the directory")
 
 

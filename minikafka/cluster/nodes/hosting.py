@@ -183,7 +183,7 @@ _CONTAINER_LIMITS = (
 @cache
 def memory_bytes() -> int:
     """Return the memory of this machine, or of the container."""
-    found = machine_memory()
+    limit = machine_memory()
     for path in _CONTAINER_LIMITS:
         try:
             with open(path, encoding="utf-8") as file:
@@ -191,5 +191,5 @@ def memory_bytes() -> int:
         except OSError:
             continue
         if text.isdecimal():
-            found = min(found, int(text))
-    return found
+            limit = min(limit, int(text))
+    return limit

@@ -148,7 +148,7 @@ class LocalHosting:
 
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down."""
-        await self._unplug(broker)
+        await self._reset_unpowered_connections(broker)
         await self._start(broker)
         self.publish(fault)
 
@@ -228,14 +228,14 @@ class LocalHosting:
     async def end_faults(self) -> None:
         """Reset the connections to the brokers that lost power."""
         for broker in sorted(self._unpowered):
-            await self._unplug(broker)
+            await self._reset_unpowered_connections(broker)
 
-    async def _unplug(self, broker: int) -> None:
+    async def _reset_unpowered_connections(self, broker: int) -> None:
         node = self._unpowered.pop(broker, None)
         if node is not None:
-            await node.unplug()
+            await node.reset_connections()
 
-    def disks(self, logs: Mapping[int, Mapping[str, SavedLog]]) -> Disks:
+    def copy_disks(self, logs: Mapping[int, Mapping[str, SavedLog]]) -> Disks:
         """Return a copy of all disks as they are now.
 
         Args:
@@ -249,15 +249,15 @@ class LocalHosting:
 
     def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
-        return self.memory(broker)
+        return self.memory_storage(broker)
 
-    def memory(self, broker: int) -> SavedStorage:
+    def memory_storage(self, broker: int) -> SavedStorage:
         """Return the storage of a broker that has no files."""
         if broker not in self._storages:
             self._storages[broker] = SavedStorage(MemoryStorage(), {})
         return self._storages[broker]
 
-    def put_back(self, disks: Disks) -> None:
+    def restore_disks(self, disks: Disks) -> None:
         """Replace the disks of all brokers by copies of `disks`, while every broker is down.
 
         The clock goes back, too: the time that was skipped since then would expire records,
@@ -298,7 +298,7 @@ class LocalHosting:
     def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a place in this process, with the storage of the broker's last run."""
         return BrokerLocation(
-            listeners=listeners.of(broker),
+            listeners=listeners.for_broker(broker),
             network=self.network,
             storage=self.storage(broker),
             clock=self.clock,

@@ -43,10 +43,10 @@ T = TypeVar("T")
 
 LOG_MEMORY_MAX_BYTES = 128 << 20
 """The default of log.memory.max.bytes for a broker with a data directory."""
-_LOOK_AGAIN_MS = 60_000
+_RECHECK_MS = 60_000
 
 
-def _limits_connections(image: MetadataImage) -> bool:
+def _has_connection_limits(image: MetadataImage) -> bool:
     """Return True if a config or a quota limits the connections of clients."""
     static = image.static_config
     names = (*static.explicit, *image.broker_overrides(static.node_id))
@@ -105,16 +105,16 @@ class Node:
         cluster_id: str,
         voters: VoterSet,
         seeds: Seeds,
-        place: BrokerLocation,
+        location: BrokerLocation,
         traffic: ClientTraffic | None = None,
         connections: ConnectionLog | None = None,
     ) -> None:
         self.node_id = node_id
         self.config = config
-        self.listeners = place.listeners
-        self.time = place.network.time
+        self.listeners = location.listeners
+        self.time = location.network.time
         self.refuses_clients = False
-        self._place = place
+        self._location = location
         self._cluster_id = cluster_id
         self._voters = voters
         self._seeds = seeds
@@ -122,9 +122,9 @@ class Node:
         self._connections = connections
         self._connection_numbers = count(1)
         self._secure_listeners: list[SecureListener] = []
-        self.client_servers = [self._make_server(each) for each in place.listeners]
+        self.client_servers = [self._make_server(listener) for listener in location.listeners]
         self._broker_server: Server | None = None
-        if place.network.transport == "tcp":
+        if location.network.transport == "tcp":
             self._broker_server = self._make_server(None)
         self._broker: Broker | None = None
         self._dispatcher: Dispatcher | None = None
@@ -154,11 +154,11 @@ class Node:
         server = Server(
             handler,
             self.config.socket_request_max_bytes,
-            self._place.network.turns,
-            None if listener is None else self._lost,
+            self._location.network.turns,
+            None if listener is None else self._on_connection_lost,
             self._connection_numbers,
             protection,
-            None if listener is None else partial(self._made, listener.name),
+            None if listener is None else partial(self._on_connection_made, listener.name),
         )
         if listener is not None and self._traffic is not None:
             server.on_refused = partial(self._traffic.refused, self.node_id)
@@ -167,35 +167,37 @@ class Node:
             server.on_gone = self._connections.closed
         return server
 
-    def _made(self, listener: str, connection: Connection) -> None:
+    def _on_connection_made(self, listener: str, connection: Connection) -> None:
         """Watch whether the connection is idle, and apply the limits for connections."""
-        network = self._place.network
+        network = self._location.network
         idle_max_ms = self.config.connections_max_idle_ms
         # DIVERGENCE(idle-connections): connections of other brokers are not watched.
         connection.idle = IdleWatch(
             network.time, idle_max_ms, network.links, connection.expire, connection.silence
         )
-        if self._gate is None and _limits_connections(self.broker.image):
+        if self._gate is None and _has_connection_limits(self.broker.image):
             from minikafka.cluster.listeners.connection_gate import ConnectionGate
 
             self._gate = ConnectionGate(
                 self.broker,
                 [
-                    (each.name, other)
-                    for each, server in zip(self.listeners, self.client_servers, strict=True)
+                    (configured.name, other)
+                    for configured, server in zip(
+                        self.listeners, self.client_servers, strict=True
+                    )
                     for other in server.connections
                     if other is not connection
                 ],
             )
         if self._gate is not None:
-            self._gate.arrived(listener, connection)
+            self._gate.on_connection_made(listener, connection)
 
-    def _lost(self, connection_number: int) -> None:
+    def _on_connection_lost(self, connection_number: int) -> None:
         """Release the share records and the connection slot of a disconnected client."""
         if self._broker is not None:
             self._broker.on_disconnect(connection_number)
         if self._gate is not None:
-            self._gate.lost(connection_number)
+            self._gate.on_connection_lost(connection_number)
 
     @property
     def port(self) -> int:
@@ -210,11 +212,16 @@ class Node:
     @property
     def addresses(self) -> dict[str, str]:
         """`host:port` that clients get, by name of the listener; valid after `start`."""
-        return {each.name: address_text(each.host, each.port) for each in self._advertised}
+        return {
+            listener.name: address_text(listener.host, listener.port)
+            for listener in self._advertised_listeners
+        }
 
     @property
-    def _advertised(self) -> tuple[AdvertisedListener, ...]:
-        return tuple(each.advertised for each in self.listeners if each.is_advertised)
+    def _advertised_listeners(self) -> tuple[AdvertisedListener, ...]:
+        return tuple(
+            listener.advertised for listener in self.listeners if listener.is_advertised
+        )
 
     @property
     def broker(self) -> Broker:
@@ -228,13 +235,13 @@ class Node:
         assert self._dispatcher is not None, "the node was not started"
         return self._dispatcher
 
-    async def within(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def run_in_context(self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in this broker's context and return its result.
 
         Cancellation: cancels the coroutine.
         """
         loop = asyncio.get_running_loop()
-        task = loop.create_task(coroutine, context=self._place.context())
+        task = loop.create_task(coroutine, context=self._location.context())
         try:
             return await task
         finally:
@@ -248,8 +255,8 @@ class Node:
         Raises:
             ChannelClosed: the broker stopped before it answered.
         """
-        await self._until_resumed()
-        answer: Deferred[Any] = self._place.context().run(
+        await self._wait_until_resumed()
+        answer: Deferred[Any] = self._location.context().run(
             self.dispatcher.call, api_key, version, request, client_id=client_id
         )
         if not answer.done:
@@ -260,18 +267,18 @@ class Node:
                 await waiter
             finally:
                 del self._callers[waiter]
-        await self._until_resumed()
+        await self._wait_until_resumed()
         return answer.result()
 
-    async def _until_resumed(self) -> None:
+    async def _wait_until_resumed(self) -> None:
         while self._resumed is not None:
             await self._resumed.wait()
 
-    def _note_end(self, reason: str) -> None:
+    def _record_connections_closed(self, reason: str) -> None:
         if self._connections is not None:
             self._connections.end_all(self.node_id, reason)
 
-    def hang_up(self) -> None:
+    def fail_pending_calls(self) -> None:
         """End all open calls to this broker with ChannelClosed."""
         for waiter in tuple(self._callers):
             if not waiter.done():
@@ -284,7 +291,7 @@ class Node:
             OSError: a port cannot be bound; call `stop` to release the others.
             ConfigError: the certificates of a listener cannot be used.
         """
-        place = self._place
+        location = self._location
         # As in Kafka, clients may connect once the broker is unfenced: it has no metadata before.
         for listener, server in zip(self.listeners, self.client_servers, strict=True):
             try:
@@ -297,56 +304,60 @@ class Node:
             for listener, server in zip(self.listeners, self.client_servers, strict=True)
         )
         if self._broker_server is not None:
-            host = self.listeners[0].host if place.broker_host is None else place.broker_host
-            await self._broker_server.start(host, place.broker_port)
+            host = (
+                self.listeners[0].host if location.broker_host is None else location.broker_host
+            )
+            await self._broker_server.start(host, location.broker_port)
         await self._start_broker()
 
     async def _start_broker(self) -> None:
-        place = self._place
+        location = self._location
         former = self._broker
         configured = self.config.explicit.get("listeners", "")
         self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
         reached_at = self.port if self._broker_server is None else self._broker_server.port
-        address = place.advertised_to_brokers
+        address = location.advertised_to_brokers
         self._broker = Broker(
             self.node_id,
             self.config,
             cluster_id=self._cluster_id,
-            directory_id=place.directory_id,
+            directory_id=location.directory_id,
             voters=self._voters,
-            network=place.network,
+            network=location.network,
             seeds=self._seeds,
-            clock=place.clock,
-            timers=place.timers,
-            storage=place.storage,
-            advertised=self._advertised,
-            observer=place.observer,
+            clock=location.clock,
+            timers=location.timers,
+            storage=location.storage,
+            advertised=self._advertised_listeners,
+            observer=location.observer,
             advertised_to_brokers=None
             if address is None
             else (address[0], address[1] or reached_at),
-            log_directory=place.log_directory,
+            log_directory=location.log_directory,
             log_memory_max_bytes=self._log_memory_max_bytes(),
-            capacity_bytes=place.capacity_bytes,
-            is_from_files=place.is_from_files,
+            capacity_bytes=location.capacity_bytes,
+            is_from_files=location.is_from_files,
         )
         if former is not None:
             self._broker.clients = former.clients
             self._broker.groups.connected = former.groups.connected
-        self._dispatcher = Dispatcher(self._broker, self._traffic, place.network.links)
+        self._dispatcher = Dispatcher(self._broker, self._traffic, location.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas
         reached_host = reachable_host(self.listeners[0].host)
         for secure in self._secure_listeners:
-            secure.check()
-        place.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
+            secure.load_credentials()
+        location.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
         await self._broker.start()
-        self._broker.work.spawn(self._let_clients_in()).on_done(self._let_in)
+        self._broker.work.spawn(self._accept_clients_when_unfenced()).on_done(
+            self._report_accept_failure
+        )
 
     def _log_memory_max_bytes(self) -> int | None:
-        place = self._place
+        location = self._location
         given = self.config.log_memory_max_bytes
-        if place.log_memory_max_bytes is not None or place.log_directory == ZERO_ID:
-            return place.log_memory_max_bytes
+        if location.log_memory_max_bytes is not None or location.log_directory == ZERO_ID:
+            return location.log_memory_max_bytes
         return LOG_MEMORY_MAX_BYTES if given is None else given
 
     def set_authorizer(self, configs: Mapping[str, str]) -> None:
@@ -363,32 +374,32 @@ class Node:
             QuotaDispatcher,  # few clusters have quotas
         )
 
-        network = self._place.network
+        network = self._location.network
         self._client_dispatcher = QuotaDispatcher(
             self.broker, self._traffic, network.links, network.time.time
         )
 
-    async def _let_clients_in(self) -> None:
+    async def _accept_clients_when_unfenced(self) -> None:
         broker = self.broker
         while not await broker.metadata.wait(
             lambda _: broker.lifecycle.is_unfenced,
-            self._place.clock.monotonic_ms() + _LOOK_AGAIN_MS,
+            self._location.clock.monotonic_ms() + _RECHECK_MS,
         ):
             continue
-        await self._open()
+        await self._open_client_listeners()
 
     async def admit_clients(self) -> None:
-        """End `refuses_clients`. Call it after `ready`."""
+        """End `refuses_clients`. Call it after `wait_until_ready`."""
         self.refuses_clients = False
-        await self._open()
+        await self._open_client_listeners()
 
-    async def _open(self) -> None:
+    async def _open_client_listeners(self) -> None:
         if self.refuses_clients:
             return
         for server in self.client_servers:
             await server.open()
 
-    def _let_in(self, done: Deferred[None]) -> None:
+    def _report_accept_failure(self, done: Deferred[None]) -> None:
         """Report it to the loop if a listener for clients could not be opened."""
         try:
             done.result()
@@ -400,7 +411,7 @@ class Node:
                 {"message": message, "exception": error}
             )
 
-    async def ready(self, deadline: float) -> None:
+    async def wait_until_ready(self, deadline: float) -> None:
         """Wait until this broker is registered and unfenced and accepts clients.
 
         Args:
@@ -410,31 +421,32 @@ class Node:
             TimeoutError: the broker was not unfenced in time.
         """
         broker = self.broker
-        left_ms = int((deadline - self._place.network.time.time()) * 1000)
+        left_ms = int((deadline - self._location.network.time.time()) * 1000)
         unfenced = await broker.metadata.wait(
-            lambda _: broker.lifecycle.is_unfenced, self._place.clock.monotonic_ms() + left_ms
+            lambda _: broker.lifecycle.is_unfenced,
+            self._location.clock.monotonic_ms() + left_ms,
         )
         if not unfenced:
             raise TimeoutError(f"broker {self.node_id} did not register in time")
-        await self._open()
+        await self._open_client_listeners()
 
     # --- faults of the broker's process, imitated within this one ---
 
     @property
     def certificate_has_ended(self) -> bool:
         """True while clients refuse new connections because the certificate has expired."""
-        return any(each.certificate_has_ended for each in self._secure_listeners)
+        return any(listener.certificate_has_ended for listener in self._secure_listeners)
 
     @certificate_has_ended.setter
     def certificate_has_ended(self, value: bool) -> None:
-        for each in self._secure_listeners:
-            each.certificate_has_ended = value
+        for listener in self._secure_listeners:
+            listener.certificate_has_ended = value
 
     def use_keys(self, keys: Mapping[str, bytes]) -> None:
         """Give listeners, by name, another key with its certificate."""
-        for each in self._secure_listeners:
-            if each.name in keys:
-                each.use_key(keys[each.name])
+        for listener in self._secure_listeners:
+            if listener.name in keys:
+                listener.use_key(keys[listener.name])
 
     @property
     def paused(self) -> bool:
@@ -449,7 +461,7 @@ class Node:
         """
         if self._resumed is None:
             self._resumed = asyncio.Event()
-            self._place.network.links.freeze(self.node_id)
+            self._location.network.links.freeze(self.node_id)
             for server in self._servers():
                 server.hold()
 
@@ -460,7 +472,7 @@ class Node:
             self._resumed = None
             for server in self._servers():
                 server.release()
-            self._place.network.links.thaw(self.node_id)
+            self._location.network.links.thaw(self.node_id)
 
     def drop_connects(self) -> None:
         """Let connects of clients get no answer until `answer_connects`."""
@@ -475,12 +487,12 @@ class Node:
     async def shut_down(self) -> None:
         """End the pause, if any, and do the controlled shutdown in this broker's context."""
         self.resume()
-        await self.within(self.stop())
+        await self.run_in_context(self.stop())
 
     async def kill(self) -> None:
         """End as a killed process: reset all connections, lose the memory, write nothing more."""
-        self._note_end("the broker was killed")
-        await self.unplug()
+        self._record_connections_closed("the broker was killed")
+        await self.reset_connections()
         await self.broker.stop(clean=False)
 
     async def kill_broker(self, keep_clients: bool) -> None:
@@ -490,10 +502,10 @@ class Node:
         `Server.release`, unless a request cannot be answered any more.
         """
         if not keep_clients:
-            self._note_end("the broker was killed")
+            self._record_connections_closed("the broker was killed")
         self.broker.purgatory.expire_all(ParkedFetch)
-        self._place.network.unregister(self.node_id)
-        self.hang_up()
+        self._location.network.unregister(self.node_id)
+        self.fail_pending_calls()
         self._dispatcher = self._gate = None
         for server in self._servers():
             for connection in server.connections:
@@ -504,25 +516,25 @@ class Node:
         await self.broker.stop(clean=False)
 
     async def start_again(
-        self, config: BrokerConfig, seeds: Seeds, place: BrokerLocation
+        self, config: BrokerConfig, seeds: Seeds, location: BrokerLocation
     ) -> None:
         """Start a new broker after `kill_broker`."""
         self.config = config
         self._seeds = seeds
-        self._place = place
+        self._location = location
         await self._start_broker()
 
     async def lose_power(self) -> None:
-        """End as a machine without power: peers notice by timeouts, or after `unplug`."""
-        self._note_end("the broker lost power")
+        """End as a machine without power: peers notice by timeouts, or after `reset_connections`."""
+        self._record_connections_closed("the broker lost power")
         self.pause()
         self.drop_connects()
         await self.broker.stop(clean=False)
 
-    async def unplug(self) -> None:
+    async def reset_connections(self) -> None:
         """Reset the connections that peers still have open, as a rebooting machine does."""
-        self._place.network.unregister(self.node_id)
-        self.hang_up()
+        self._location.network.unregister(self.node_id)
+        self.fail_pending_calls()
         for server in self._servers():
             await server.stop(reset=True)
         self.resume()
@@ -540,9 +552,9 @@ class Node:
         """
         if self._broker is not None and leave:
             await self._broker.leave()
-        self._note_end("the broker shut down")
-        self._place.network.unregister(self.node_id)
-        self.hang_up()
+        self._record_connections_closed("the broker shut down")
+        self._location.network.unregister(self.node_id)
+        self.fail_pending_calls()
         for server in self._servers():
             await server.stop()
         if self._broker is not None:

@@ -8,7 +8,7 @@ from typing import Any
 
 from minikafka.cluster.polling import Attempts
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import checks_arguments
 
 _POLL_S = 0.05
@@ -40,7 +40,7 @@ class AsyncExistingCluster:
     def __getattr__(self, name: str) -> Any:
         """Return a method or value of the cluster."""
         value = getattr(self._cluster, name)
-        return _awaited(value) if name in _AWAITED else value
+        return _as_coroutine_function(value) if name in _AWAITED else value
 
     def client(self, *, client_id: str | None = None) -> _AwaitedClient:
         """Return a client that sends one request for each call and never retries."""
@@ -52,7 +52,11 @@ class AsyncExistingCluster:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
         attempts = Attempts(
-            holds(predicate), timeout, now, self._cluster.summary, self._cluster.processor_time
+            predicate_condition(predicate),
+            timeout,
+            now,
+            self._cluster.summary,
+            self._cluster.processor_time,
         )
         while not attempts.succeeded():  # noqa: ASYNC110 - a remote cluster reports no changes
             await asyncio.sleep(min(attempts.left_s, max(attempts.rest_s, _POLL_S)))
@@ -65,13 +69,15 @@ class _AwaitedClient:
         self._client = client
 
     def __getattr__(self, name: str) -> Callable[..., Coroutine[None, None, Any]]:
-        return _awaited(getattr(self._client, name))
+        return _as_coroutine_function(getattr(self._client, name))
 
 
-def _awaited(method: Callable[..., Any]) -> Callable[..., Coroutine[None, None, Any]]:
+def _as_coroutine_function(
+    method: Callable[..., Any],
+) -> Callable[..., Coroutine[None, None, Any]]:
     """Return a coroutine function that calls a blocking method in a thread."""
 
-    async def call(*args: Any, **kwargs: Any) -> Any:
+    async def call_in_thread(*args: Any, **kwargs: Any) -> Any:
         return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is no broker
 
-    return call
+    return call_in_thread

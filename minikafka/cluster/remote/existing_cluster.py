@@ -17,7 +17,12 @@ from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.listeners.cluster_listeners import security_protocol
-from minikafka.cluster.polling import KAFKA_SESSION_MS, Attempts, Condition, waited_in_loop
+from minikafka.cluster.polling import (
+    KAFKA_SESSION_MS,
+    Attempts,
+    Condition,
+    add_blocked_loop_hint,
+)
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
@@ -34,7 +39,7 @@ from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
     group_has_members,
-    holds,
+    predicate_condition,
 )
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, RecordsCondition
@@ -164,17 +169,17 @@ class ExistingCluster:
         self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
         self._created.add(name)
 
-        def ready() -> str | None:
+        def check_leaders_ready() -> str | None:
             for broker in self.brokers:
-                leaders = self._leaders_at(broker, name)
+                leaders = self._leaders_known_to(broker, name)
                 if (len(leaders) != partitions and partitions > 0) or -1 in leaders:
                     return f"broker {broker} does not know all leaders of topic {name!r}"
             # A leader answers this request only after it has begun to lead.
-            if None in self._reader.spans(name):
+            if None in self._reader.offset_ranges(name):
                 return f"a leader of topic {name!r} is not ready"
             return None
 
-        self._wait(ready, TOPIC_TIMEOUT_S)
+        self._wait(check_leaders_ready, TOPIC_TIMEOUT_S)
 
     def delete_topic(self, name: str) -> None:
         """Delete a topic that was created during the test.
@@ -187,21 +192,21 @@ class ExistingCluster:
             raise ValueError(f"topic {name!r} existed before the test, so it is not deleted")
         self._thread.run(self._remote.admin.delete_topic(name))
 
-        def gone() -> str | None:
-            known = [broker for broker in self.brokers if self._leaders_at(broker, name)]
+        def check_deleted() -> str | None:
+            known = [broker for broker in self.brokers if self._leaders_known_to(broker, name)]
             return f"broker {known[0]} still has topic {name!r}" if known else None
 
-        self._wait(gone, TOPIC_TIMEOUT_S)
+        self._wait(check_deleted, TOPIC_TIMEOUT_S)
         self._created.discard(name)
 
-    def _leaders_at(self, broker: int, topic: str) -> list[int]:
+    def _leaders_known_to(self, broker: int, topic: str) -> list[int]:
         """Return the leaders in a broker's metadata; empty if the metadata lacks the topic."""
         shape: Shape = {
             "topics": [{"name": topic, "topic_id": None}],
             "allow_auto_topic_creation": False,
         }
-        (found,) = self._reader.ask(broker, ApiKey.METADATA, shape).topics
-        return [int(each.leader_id) for each in found.partitions]
+        (metadata,) = self._reader.ask(broker, ApiKey.METADATA, shape).topics
+        return [int(partition.leader_id) for partition in metadata.partitions]
 
     def leader(self, topic: str, partition: int) -> int | MaybeNone:
         """Return the id of the partition's leader, or None if it has no leader."""
@@ -274,7 +279,7 @@ class ExistingCluster:
 
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true."""
-        self._wait(holds(predicate), timeout)
+        self._wait(predicate_condition(predicate), timeout)
 
     def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
         """Wait until a group has this many members and a stable assignment."""
@@ -312,7 +317,7 @@ class ExistingCluster:
                     rest_s = min(attempts.left_s, max(attempts.rest_s, _POLL_S))
                     self._thread.run(asyncio.sleep(rest_s))
         except TimeoutError as error:
-            raise waited_in_loop(error).with_traceback(None) from None
+            raise add_blocked_loop_hint(error).with_traceback(None) from None
 
     # --- the end of a test -------------------------------------------------------------------
 
@@ -339,10 +344,10 @@ class ExistingCluster:
         answer = self._reader.ask(broker, ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]})
         if code := answer.results[0].error_code:
             return f"configs that the cluster does not show: {ErrorCode(int(code)).name}"
-        found = {each.name: each.value for each in answer.results[0].configs}
+        actual = {entry.name: entry.value for entry in answer.results[0].configs}
         for name, value in config.items():
-            if found.get(name) != config_text(value):
-                return f"{name}={config_text(value)}, and the brokers have {found.get(name)}"
+            if actual.get(name) != config_text(value):
+                return f"{name}={config_text(value)}, and the brokers have {actual.get(name)}"
         return None
 
     @contextmanager
@@ -360,7 +365,9 @@ class ExistingCluster:
         try:
             yield
         finally:
-            left = self._clean() if was_used is None or was_used() else []
+            left = (
+                self._delete_test_topics_and_groups() if was_used is None or was_used() else []
+            )
             self._topics_before, self._groups_before, self._created, self._named = outer
             self._named |= self._kept
             if left:
@@ -375,28 +382,28 @@ class ExistingCluster:
         topics = self._reader.topic_names()
         groups = self._reader.group_names()
 
-        def end() -> None:
+        def stop_keeping() -> None:
             new_topics = self._reader.topic_names() - topics
             new_groups = self._reader.group_names() - groups
             self._topics_before |= new_topics
             self._groups_before |= new_groups
             self._kept |= (new_topics | new_groups) & (self._created | self._named)
 
-        return end
+        return stop_keeping
 
-    def _clean(self) -> list[str]:
+    def _delete_test_topics_and_groups(self) -> list[str]:
         """Delete the topics and groups of the test, and return other new topics."""
         new = self._reader.topic_names() - self._topics_before
         own = new & (self._created | self._named)
         for group in self._new_groups():
-            topics = {each.topic for each in group.offsets}
+            topics = {partition.topic for partition in group.offsets}
             # A group without members and offsets has nothing that another program could miss.
             is_own = topics <= own and (topics or not group.members)
             if group.name in self._named or is_own:
                 self._delete_group(group)
         for topic in sorted(own):
             self.delete_topic(topic)
-        return sorted(each for each in new - own if not each.startswith("__"))
+        return sorted(name for name in new - own if not name.startswith("__"))
 
     def _delete_group(self, group: Group) -> None:
         assert group.coordinator is not None
@@ -411,16 +418,16 @@ class ExistingCluster:
         """Remove members that the test has left behind, which would keep the group alive."""
         if group.kind == "classic":
             members = [
-                {"member_id": each.member_id, "group_instance_id": each.instance_id}
-                for each in group.members
+                {"member_id": member.member_id, "group_instance_id": member.instance_id}
+                for member in group.members
             ]
             shape: Shape = {"group_id": group.name, "members": members}
             if members:
                 self._reader.ask(coordinator, ApiKey.LEAVE_GROUP, shape)
             return
         key = _HEARTBEATS[group.kind]
-        for each in group.members:
-            shape = {"group_id": group.name, "member_id": each.member_id, "member_epoch": -1}
+        for member in group.members:
+            shape = {"group_id": group.name, "member_id": member.member_id, "member_epoch": -1}
             self._reader.ask(coordinator, key, shape)
 
 

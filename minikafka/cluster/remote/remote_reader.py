@@ -63,11 +63,11 @@ class RemoteReader:
         # Before version 4 (Kafka 3.0), the request and the response are about a single key.
         shape: Shape = {"key_type": 0, "key": group_id, "coordinator_keys": [group_id]}
         answer = self.ask(min(self._cluster.brokers), ApiKey.FIND_COORDINATOR, shape)
-        (found,) = optional(answer, "coordinators", [answer])
-        check(found.error_code, found.error_message)
-        return int(found.node_id)
+        (coordinator,) = optional(answer, "coordinators", [answer])
+        check(coordinator.error_code, coordinator.error_message)
+        return int(coordinator.node_id)
 
-    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         try:
             known = self.topic(topic)
@@ -75,14 +75,14 @@ class RemoteReader:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 return ()
             raise
-        starts = self._offsets(known, _EARLIEST)
-        ends = self._offsets(known, _LATEST)
+        starts = self._list_offsets(known, _EARLIEST)
+        ends = self._list_offsets(known, _LATEST)
         return [
             (starts[number], ends[number]) if number in starts and number in ends else None
             for number in range(len(known.partitions))
         ]
 
-    def _offsets(
+    def _list_offsets(
         self, topic: RemoteTopic, timestamp: int, isolation: int | None = _READ_UNCOMMITTED
     ) -> dict[int, int]:
         """Return offsets by partition, without those of leaders that are unavailable."""
@@ -128,7 +128,7 @@ class RemoteReader:
         self, topic: str, partition: int | None = None, isolation: Any = "read_committed"
     ) -> list[Record]:
         """Return the committed records of a topic, ordered by partition and offset."""
-        numbers = [each.number for each in self.topic(topic).partitions]
+        numbers = [state.number for state in self.topic(topic).partitions]
         return [
             record
             for number in (numbers if partition is None else [partition])
@@ -142,8 +142,8 @@ class RemoteReader:
     def readable(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         known = self.topic(topic)
-        starts = self._offsets(known, _EARLIEST)
-        ends = self._offsets(known, _LATEST, _READ_COMMITTED)
+        starts = self._list_offsets(known, _EARLIEST)
+        ends = self._list_offsets(known, _LATEST, _READ_COMMITTED)
         ranges: list[ReadableRange | None] = [None] * len(known.partitions)
         for partition in known.partitions:
             number = partition.number
@@ -186,36 +186,42 @@ class RemoteReader:
     def _leader_states(self, topic: RemoteTopic) -> dict[int, ReplicaState]:
         """Return the offsets of the available leaders, by partition."""
         # In this order, the offsets are consistent even while a producer writes.
-        starts = self._offsets(topic, _EARLIEST)
-        stable = self._offsets(topic, _LATEST, _READ_COMMITTED)
-        watermarks = self._offsets(topic, _LATEST)
-        ends = self._offsets(topic, _LATEST, None)
+        starts = self._list_offsets(topic, _EARLIEST)
+        stable = self._list_offsets(topic, _LATEST, _READ_COMMITTED)
+        watermarks = self._list_offsets(topic, _LATEST)
+        ends = self._list_offsets(topic, _LATEST, None)
         return {
             number: ReplicaState(start, ends[number], watermarks[number], stable[number])
             for number, start in starts.items()
             if number in stable and number in watermarks and number in ends
         }
 
-    def _states(self, topic: RemoteTopic, *, offsets: bool = False) -> Iterator[PartitionState]:
+    def _partition_states(
+        self, topic: RemoteTopic, *, offsets: bool = False
+    ) -> Iterator[PartitionState]:
         states = self._leader_states(topic) if offsets else {}
-        for each in topic.partitions:
-            leader = each.leader if each.leader in self._cluster.brokers else None
-            replicas = {each.leader: states[each.number]} if each.number in states else {}
+        for partition in topic.partitions:
+            leader = partition.leader if partition.leader in self._cluster.brokers else None
+            replicas = (
+                {partition.leader: states[partition.number]}
+                if partition.number in states
+                else {}
+            )
             yield PartitionState(
                 topic=topic.name,
-                partition=each.number,
+                partition=partition.number,
                 leader=leader,
-                leader_epoch=each.leader_epoch,
+                leader_epoch=partition.leader_epoch,
                 partition_epoch=-1,
-                replicas=each.replicas,
-                isr=frozenset(each.isr),
+                replicas=partition.replicas,
+                isr=frozenset(partition.isr),
                 elr=(),
                 replica_states=replicas,
             )
 
     def describe(self, topic: str, partition: int) -> PartitionState:
         """Return the state of a partition; its offsets are those of the leader."""
-        for state in self._states(self.topic(topic), offsets=True):
+        for state in self._partition_states(self.topic(topic), offsets=True):
             if state.partition == partition:
                 return state
         message = f"there is no partition {topic}-{partition}"
@@ -223,10 +229,10 @@ class RemoteReader:
 
     def overview(self, topics: Iterable[str]) -> Overview:
         """Return the state of the brokers and of some topics."""
-        found = self._run(self._cluster.topics(topics))
+        metadata = self._run(self._cluster.topics(topics))
         brokers = [
-            BrokerState(each.broker_id, "up", False, each.host, each.port, each.rack)
-            for each in self._cluster.brokers.values()
+            BrokerState(broker.broker_id, "up", False, broker.host, broker.port, broker.rack)
+            for broker in self._cluster.brokers.values()
         ]
         return Overview(
             cluster_id="",
@@ -239,10 +245,10 @@ class RemoteReader:
                     topic.topic_id or "",
                     topic.is_internal,
                     {},
-                    tuple(self._states(topic)),
+                    tuple(self._partition_states(topic)),
                     (),
                 )
-                for name, topic in sorted(found.items())
+                for name, topic in sorted(metadata.items())
                 if topic.error == ErrorCode.NONE
             },
             timestamp_ms=0,

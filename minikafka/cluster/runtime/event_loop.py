@@ -34,18 +34,18 @@ class OwnLoop(SystemLoop):
             return super().run_in_executor(executor, func, *args)
         future = self.create_future()
 
-        def finish(setter: Callable[[Any], None], value: object) -> None:
+        def resolve_future(setter: Callable[[Any], None], value: object) -> None:
             if not future.done():
                 setter(value)
 
-        def work() -> None:
+        def call_in_thread() -> None:
             outcome: tuple[Callable[[Any], None], object]
             try:
                 outcome = future.set_result, func(*args)
             except Exception as error:  # noqa: BLE001 - raised where the future is awaited
                 outcome = future.set_exception, error
             with suppress(RuntimeError):  # the loop is closed
-                self.call_soon_threadsafe(finish, *outcome)
+                self.call_soon_threadsafe(resolve_future, *outcome)
 
-        SystemThread(work, "minikafka-call")
+        SystemThread(call_in_thread, "minikafka-call")
         return future

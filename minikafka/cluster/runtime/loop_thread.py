@@ -41,7 +41,7 @@ class _Call(Generic[T]):
         self._task: asyncio.Task[T] | None = None
         self.done = Latch()
 
-    def begin(self) -> None:
+    def start_task(self) -> None:
         self._task = asyncio.get_running_loop().create_task(self._coroutine)
         self._task.add_done_callback(lambda _: self.done.set())
 
@@ -111,9 +111,9 @@ class LoopThread:
                 loop.call_soon_threadsafe(self._closing.set)
         if not self._thread.join(CLOSE_S):
             self._is_stuck = True
-            self._abandon()
-            place = _place_of(self._thread)
-            raise TimeoutError(f"the cluster did not close within {CLOSE_S:g} s{place}")
+            self._release_callers()
+            stack = _format_thread_stack(self._thread)
+            raise TimeoutError(f"the cluster did not close within {CLOSE_S:g} s{stack}")
 
     def run(self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on the loop and return its result."""
@@ -121,7 +121,7 @@ class LoopThread:
         self._calls[call] = None
         try:
             try:
-                self._running_loop().call_soon_threadsafe(call.begin)
+                self._running_loop().call_soon_threadsafe(call.start_task)
             except RuntimeError:
                 coroutine.close()
                 self._running_loop()  # raises a clearer error than a closed loop
@@ -155,14 +155,14 @@ class LoopThread:
     def call(self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function on the loop and return its result."""
 
-        async def called() -> T:
+        async def timed_call() -> T:
             began_s = thread_time_s()
             try:
                 return function(*args, **kwargs)
             finally:
                 self.called_s += thread_time_s() - began_s + _HANDOVER_S
 
-        return self.run(called())
+        return self.run(timed_call())
 
     def _running_loop(self) -> asyncio.AbstractEventLoop:
         loop = self._loop
@@ -186,22 +186,22 @@ class LoopThread:
         try:
             with asyncio.Runner(loop_factory=OwnLoop) as runner:
                 # `runner.run` would list a hidden thread in `threading`.
-                runner.get_loop().run_until_complete(self._live())
+                runner.get_loop().run_until_complete(self._run_until_closed())
         except BaseException as error:
             if self._opened.is_set:
                 raise
             self._failure = error
         finally:
-            self._abandon()
+            self._release_callers()
 
-    def _abandon(self) -> None:
+    def _release_callers(self) -> None:
         """End the waits of all callers."""
         self._loop = None
         self._opened.set()
         for call in tuple(self._calls):
             call.done.set()
 
-    async def _live(self) -> None:
+    async def _run_until_closed(self) -> None:
         await self._open()
         self._loop = asyncio.get_running_loop()
         self._opened.set()
@@ -212,7 +212,7 @@ class LoopThread:
         await self._close()
 
 
-def _place_of(thread: SystemThread) -> str:
+def _format_thread_stack(thread: SystemThread) -> str:
     """Return the last lines that a thread has entered, for an error message."""
     frame = frame_of_thread(thread.ident)
     lines = "" if frame is None else "".join(traceback.format_stack(frame, 5)).rstrip()

@@ -15,14 +15,14 @@ from importlib.util import module_from_spec
 from types import BuiltinFunctionType, ModuleType
 
 
-def _second_time_module() -> ModuleType:
+def _unpatched_time_module() -> ModuleType:
     """Return a new instance of the module `time`, whose functions no test has replaced."""
     spec = BuiltinImporter.find_spec("time")
     assert spec is not None
     return module_from_spec(spec)
 
 
-_TIME = _second_time_module()
+_TIME = _unpatched_time_module()
 
 monotonic_s: Callable[[], float] = _TIME.monotonic
 """Returns the seconds of the machine's monotonic clock."""

@@ -24,7 +24,7 @@ _patch_may_follow = ContextVar("patch_may_follow", default=False)
 
 
 @contextmanager
-def patch_may_follow() -> Iterator[None]:
+def hide_new_threads() -> Iterator[None]:
     """Hide the threads that start in the block from `threading`.
 
     gevent's patch fails during an import if `threading` lists a second thread.
@@ -36,7 +36,7 @@ def patch_may_follow() -> Iterator[None]:
         _patch_may_follow.reset(token)
 
 
-def _patcher() -> Any:
+def _greenlet_patcher() -> Any:
     """Return the module of gevent or eventlet that has patched this process, or None."""
     gevent = sys.modules.get("gevent.monkey")
     eventlet = sys.modules.get("eventlet.patcher")
@@ -47,19 +47,19 @@ def _patcher() -> Any:
 
 def has_greenlets() -> bool:
     """Return True if gevent or eventlet has patched the standard library."""
-    return _patcher() is not None
+    return _greenlet_patcher() is not None
 
 
 def unpatched(module: str, name: str) -> Any:
     """Return a function or class of the standard library as it was before such a patch."""
-    patcher = _patcher()
+    patcher = _greenlet_patcher()
     if patcher is None:
         return getattr(import_module(module), name)
-    return _original(patcher, module, name)
+    return _original_attribute(patcher, module, name)
 
 
 @cache
-def _original(patcher: Any, module: str, name: str) -> Any:
+def _original_attribute(patcher: Any, module: str, name: str) -> Any:
     if patcher.__name__ == "gevent.monkey":
         return patcher.get_original(module, name)
     # eventlet imports the module again, and `selectors` must get the original `select` then.

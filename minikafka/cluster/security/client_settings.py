@@ -69,37 +69,37 @@ def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
     return _SETTINGS[one_of("client", client, tuple(_SETTINGS))](access)
 
 
-def _token(user: str, access: ClientAccess) -> str:
+def _oauth_token(user: str, access: ClientAccess) -> str:
     """Return an OAuth token for tests, which is valid for an hour of the brokers' clock."""
     return unsecured_token(user, access.clock() + _TOKEN_S * 1000)
 
 
-def _lifetime_s(access: ClientAccess) -> int:
+def _token_lifetime_s(access: ClientAccess) -> int:
     """Return the lifetime of tokens that a client makes with its own clock."""
     return min(access.lead_s + _TOKEN_S, 2**31 - 1)
 
 
-def _python(access: ClientAccess) -> dict[str, Any]:
+def _common_python_settings(access: ClientAccess) -> dict[str, Any]:
     """Return the settings that aiokafka and kafka-python have in common."""
-    found: dict[str, Any] = {"bootstrap_servers": access.servers}
+    settings: dict[str, Any] = {"bootstrap_servers": access.servers}
     if access.protocol != "PLAINTEXT":
-        found["security_protocol"] = access.protocol
+        settings["security_protocol"] = access.protocol
     if access.has_sasl:
-        found["sasl_mechanism"] = access.mechanism
+        settings["sasl_mechanism"] = access.mechanism
     if access.user is not None and access.mechanism != _OAUTH:
-        found["sasl_plain_username"], found["sasl_plain_password"] = access.user
-    return found
+        settings["sasl_plain_username"], settings["sasl_plain_password"] = access.user
+    return settings
 
 
-def _aiokafka(access: ClientAccess) -> dict[str, Any]:
-    found = _python(access)
+def _aiokafka_settings(access: ClientAccess) -> dict[str, Any]:
+    settings = _common_python_settings(access)
     if access.has_tls:
         import ssl
 
         context = ssl.create_default_context(cafile=access.ca_file)
         if access.client_file is not None:
             context.load_cert_chain(access.client_file)
-        found["ssl_context"] = context
+        settings["ssl_context"] = context
     if access.user is not None and access.mechanism == _OAUTH:
         from aiokafka.abc import AbstractTokenProvider
 
@@ -107,18 +107,18 @@ def _aiokafka(access: ClientAccess) -> dict[str, Any]:
 
         class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
             async def token(self) -> str:
-                return _token(user, access)
+                return _oauth_token(user, access)
 
-        found["sasl_oauth_token_provider"] = Tokens()
-    return found
+        settings["sasl_oauth_token_provider"] = Tokens()
+    return settings
 
 
-def _kafka_python(access: ClientAccess) -> dict[str, Any]:
-    found = _python(access)
+def _kafka_python_settings(access: ClientAccess) -> dict[str, Any]:
+    settings = _common_python_settings(access)
     if access.has_tls and access.ca_file is not None:
-        found["ssl_cafile"] = str(access.ca_file)
+        settings["ssl_cafile"] = str(access.ca_file)
     if access.has_tls and access.client_file is not None:
-        found["ssl_certfile"] = str(access.client_file)
+        settings["ssl_certfile"] = str(access.client_file)
     if access.user is not None and access.mechanism == _OAUTH:
         try:
             from kafka.net.sasl.oauth import AbstractTokenProvider
@@ -129,77 +129,77 @@ def _kafka_python(access: ClientAccess) -> dict[str, Any]:
 
         class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
             def token(self) -> str:
-                return _token(user, access)
+                return _oauth_token(user, access)
 
-        found["sasl_oauth_token_provider"] = Tokens()
-    return found
+        settings["sasl_oauth_token_provider"] = Tokens()
+    return settings
 
 
-def _librdkafka(access: ClientAccess) -> dict[str, Any]:
-    found: dict[str, Any] = {"bootstrap.servers": access.servers}
+def _librdkafka_settings(access: ClientAccess) -> dict[str, Any]:
+    settings: dict[str, Any] = {"bootstrap.servers": access.servers}
     if access.protocol != "PLAINTEXT":
-        found["security.protocol"] = access.protocol
+        settings["security.protocol"] = access.protocol
     if access.has_tls and access.ca_file is not None:
-        found["ssl.ca.location"] = str(access.ca_file)
+        settings["ssl.ca.location"] = str(access.ca_file)
     if access.has_tls and access.client_file is not None:
-        found["ssl.certificate.location"] = str(access.client_file)
-        found["ssl.key.location"] = str(access.client_file)
+        settings["ssl.certificate.location"] = str(access.client_file)
+        settings["ssl.key.location"] = str(access.client_file)
     if access.has_sasl:
-        found["sasl.mechanism"] = access.mechanism
+        settings["sasl.mechanism"] = access.mechanism
     if access.user is not None and access.mechanism == _OAUTH:
-        lifetime = f" lifeSeconds={_lifetime_s(access)}" if access.lead_s else ""
-        found["enable.sasl.oauthbearer.unsecure.jwt"] = True
-        found["sasl.oauthbearer.config"] = f"principal={access.user[0]}{lifetime}"
+        lifetime = f" lifeSeconds={_token_lifetime_s(access)}" if access.lead_s else ""
+        settings["enable.sasl.oauthbearer.unsecure.jwt"] = True
+        settings["sasl.oauthbearer.config"] = f"principal={access.user[0]}{lifetime}"
     elif access.user is not None:
-        found["sasl.username"], found["sasl.password"] = access.user
-    return found
+        settings["sasl.username"], settings["sasl.password"] = access.user
+    return settings
 
 
-def _java(access: ClientAccess) -> dict[str, Any]:
-    found = {"bootstrap.servers": access.servers}
+def _java_settings(access: ClientAccess) -> dict[str, Any]:
+    settings = {"bootstrap.servers": access.servers}
     if access.protocol != "PLAINTEXT":
-        found["security.protocol"] = access.protocol
+        settings["security.protocol"] = access.protocol
     if access.has_tls and access.ca_file is not None:
-        found["ssl.truststore.type"] = "PEM"
-        found["ssl.truststore.location"] = str(access.ca_file)
+        settings["ssl.truststore.type"] = "PEM"
+        settings["ssl.truststore.location"] = str(access.ca_file)
     if access.has_tls and access.client_file is not None:
-        found["ssl.keystore.type"] = "PEM"
-        found["ssl.keystore.location"] = str(access.client_file)
+        settings["ssl.keystore.type"] = "PEM"
+        settings["ssl.keystore.location"] = str(access.client_file)
     if access.has_sasl:
-        found["sasl.mechanism"] = access.mechanism
+        settings["sasl.mechanism"] = access.mechanism
     if access.user is not None:
         options = dict(zip(("username", "password"), access.user, strict=True))
         if access.mechanism == _OAUTH:
             options = {"unsecuredLoginStringClaim_sub": access.user[0]}
         if access.mechanism == _OAUTH and access.lead_s:
-            options["unsecuredLoginLifetimeSeconds"] = str(_lifetime_s(access))
-        found["sasl.jaas.config"] = LoginModule(module_name(access.mechanism), options).text
-    return found
+            options["unsecuredLoginLifetimeSeconds"] = str(_token_lifetime_s(access))
+        settings["sasl.jaas.config"] = LoginModule(module_name(access.mechanism), options).text
+    return settings
 
 
-def _kafkajs(access: ClientAccess) -> dict[str, Any]:
+def _kafkajs_settings(access: ClientAccess) -> dict[str, Any]:
     """Return an object that can become JSON, so certificates are in it as text."""
-    found: dict[str, Any] = {"brokers": access.servers.split(",")}
+    settings: dict[str, Any] = {"brokers": access.servers.split(",")}
     if access.has_tls:
-        found["ssl"] = {}
+        settings["ssl"] = {}
         if access.ca_file is not None:
-            found["ssl"]["ca"] = [access.ca_file.read_text()]
+            settings["ssl"]["ca"] = [access.ca_file.read_text()]
         if access.client_file is not None:
             text = access.client_file.read_text()
-            found["ssl"] |= {"key": text, "cert": text}
+            settings["ssl"] |= {"key": text, "cert": text}
     if access.user is not None:
         if access.mechanism == _OAUTH:
             raise ValueError("kafkajs takes a function: set sasl.oauthBearerProvider yourself")
         user, password = access.user
         mechanism = access.mechanism.lower()
-        found["sasl"] = {"mechanism": mechanism, "username": user, "password": password}
-    return found
+        settings["sasl"] = {"mechanism": mechanism, "username": user, "password": password}
+    return settings
 
 
 _SETTINGS: Mapping[str, Callable[[ClientAccess], dict[str, Any]]] = {
-    "aiokafka": _aiokafka,
-    "confluent-kafka": _librdkafka,
-    "kafka-python": _kafka_python,
-    "java": _java,
-    "kafkajs": _kafkajs,
+    "aiokafka": _aiokafka_settings,
+    "confluent-kafka": _librdkafka_settings,
+    "kafka-python": _kafka_python_settings,
+    "java": _java_settings,
+    "kafkajs": _kafkajs_settings,
 }

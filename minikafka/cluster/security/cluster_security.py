@@ -77,18 +77,18 @@ class ClusterSecurity:
         self.logins: dict[str, ListenerLogins] = {}
         self.ca_file: Path | None = None
         opened = (*listeners, link) if link else listeners
-        self._certified = _certified_users(listeners, opened, users)
-        for each in opened:
-            if each.protocol != "PLAINTEXT":
-                refuse_unenforced(each, given)
-            if each.protocol.startswith("SASL_"):
-                self.logins[each.name] = self._plan.add(
-                    each.name, release, for_brokers=each is link
+        self._certified = _certificate_users(listeners, opened, users)
+        for listener in opened:
+            if listener.protocol != "PLAINTEXT":
+                refuse_unenforced(listener, given)
+            if listener.protocol.startswith("SASL_"):
+                self.logins[listener.name] = self._plan.add(
+                    listener.name, release, for_brokers=listener is link
                 )
         self.configs |= self._plan.configs
-        for each in opened:
-            if each.protocol.endswith("SSL"):
-                self._add_certificates(each)
+        for listener in opened:
+            if listener.protocol.endswith("SSL"):
+                self._add_certificates(listener)
         self.users = self._plan.users
         self.scram_users = self._plan.scram_users if self.logins else {}
         self.warnings = self._warnings(opened)
@@ -97,7 +97,7 @@ class ClusterSecurity:
         """Return the given and the added configs of a listener."""
         return ListenerConfigs(listener.name, (self.configs, self._given))
 
-    def has_made_keys(self, listener: ClientListener) -> bool:
+    def has_generated_keystore(self, listener: ClientListener) -> bool:
         """Return True if the certificate of a listener is from the authority in `ca_file`."""
         return self.configs_of(listener).own_name(_KEYS[0]) in self.configs
 
@@ -107,12 +107,14 @@ class ClusterSecurity:
         Raises:
             ValueError: the listener has a keystore of its own.
         """
-        if self._made is None or not self.has_made_keys(listener):
+        if self._made is None or not self.has_generated_keystore(listener):
             raise ValueError(
                 f"the listener {listener.name} has a keystore of its own: "
                 "replace that file, which new connections then use"
             )
-        return self._made.broker_key(_hosts(listener), expired=expired, trusted=trusted)
+        return self._made.broker_key(
+            _certificate_hosts(listener), expired=expired, trusted=trusted
+        )
 
     def access(
         self,
@@ -152,11 +154,17 @@ class ClusterSecurity:
     def _with_login(
         self, access: ClientAccess, logins: ListenerLogins, user: str | None, asked: str | None
     ) -> ClientAccess:
-        users = {each: self._users_of(logins, each) for each in logins.modules}
-        usable = (each for each in users if (user in users[each] if user else users[each]))
+        users = {enabled: self._users_of(logins, enabled) for enabled in logins.modules}
+        usable = (
+            enabled for enabled in users if (user in users[enabled] if user else users[enabled])
+        )
         mechanism = asked or next(usable, next(iter(users)))
         # A test may ask for a login that fails, such as one with a mechanism that is not enabled.
-        known = {name: word for each in users.values() for name, word in each.items()}
+        known = {
+            name: password
+            for passwords in users.values()
+            for name, password in passwords.items()
+        }
         known = self.scram_users | known if asked and mechanism not in users else known
         access = replace(access, mechanism=mechanism)
         if mechanism == _OAUTH and logins.is_signed:
@@ -182,7 +190,7 @@ class ClusterSecurity:
             return {name: password for name, password in users.items() if name and password}
         special = ("unsecuredValidatorPrincipalClaimName", "unsecuredValidatorRequiredScope")
         if logins.is_signed or any(
-            module.options.get(each, "sub") != "sub" for each in special
+            module.options.get(option, "sub") != "sub" for option in special
         ):
             return {}
         own = module.options.get("unsecuredLoginStringClaim_sub", next(iter(DEFAULT_USERS)))
@@ -192,7 +200,7 @@ class ClusterSecurity:
         self, access: ClientAccess, listener: ClientListener, user: str | None
     ) -> ClientAccess:
         configs = self.configs_of(listener)
-        if self.has_made_keys(listener):
+        if self.has_generated_keystore(listener):
             access = replace(access, ca_file=self.ca_file)
         else:
             lacks = "a truststore with the authority of the brokers' certificate"
@@ -204,7 +212,7 @@ class ClusterSecurity:
                 known = ", ".join(self._certified)
                 raise ValueError(f"there is no user {user!r}; the users are: {known}")
             name = user or next(iter(self._certified), None)
-            return replace(access, client_file=self._made.file_of(name, access.lead_s))
+            return replace(access, client_file=self._made.client_file_for(name, access.lead_s))
         if wanted == "required":
             return replace(access, lacks=(*access.lacks, "a keystore that the brokers trust"))
         return access
@@ -222,7 +230,7 @@ class ClusterSecurity:
         made = self._made = self._made or (self._certificates or run_certificates)()
         self.ca_file = made.ca_file
         added = {
-            "ssl.keystore.location": str(made.broker_file(_hosts(listener))),
+            "ssl.keystore.location": str(made.broker_file(_certificate_hosts(listener))),
             "ssl.keystore.type": "PEM",
         }
         if not any(map(configs.is_set, _TRUSTED)):
@@ -233,50 +241,52 @@ class ClusterSecurity:
         self.configs |= {configs.own_name(name): text for name, text in added.items()}
 
     def _warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
-        found = []
-        mechanisms = {name: each.modules for name, each in self.logins.items()}
+        warnings = []
+        mechanisms = {name: logins.modules for name, logins in self.logins.items()}
         unread = unread_configs(self._given, listeners, mechanisms)
         unread = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
         if unread:
-            opened = ", ".join(f"{each.name}:{each.protocol}" for each in listeners)
-            found.append(
+            opened = ", ".join(f"{listener.name}:{listener.protocol}" for listener in listeners)
+            warnings.append(
                 f"these settings protect nothing, because no listener ({opened}) and no "
                 f"authorizer reads them: {', '.join(unread)}"
             )
-        for each in listeners:
-            logins = self.logins.get(each.name)
+        for listener in listeners:
+            logins = self.logins.get(listener.name)
             if logins is not None and logins.lacking:
                 lacking = ", ".join(logins.lacking)
-                found.append(
-                    f"the listener {each.name} does not offer {lacking}, which minikafka lacks"
+                warnings.append(
+                    f"the listener {listener.name} does not offer {lacking}, which minikafka lacks"
                 )
-            if logins is not None and not is_loopback(each.host):
-                found += self._exposed(each, logins)
-        return found
+            if logins is not None and not is_loopback(listener.host):
+                warnings += self._exposure_warnings(listener, logins)
+        return warnings
 
-    def _exposed(self, listener: ClientListener, logins: ListenerLogins) -> list[str]:
+    def _exposure_warnings(self, listener: ClientListener, logins: ListenerLogins) -> list[str]:
         """Return the warnings for a listener that other machines can reach."""
         begin = f"other machines can reach the listener {listener.name}, and log in"
-        found = []
-        if self._plan.has_default_users and any(each != _OAUTH for each in logins.modules):
-            found.append(
+        warnings = []
+        if self._plan.has_default_users and any(
+            mechanism != _OAUTH for mechanism in logins.modules
+        ):
+            warnings.append(
                 f"{begin} as the default user app; name your own with --user or users="
             )
         if _OAUTH in logins.modules and not logins.is_signed:
-            found.append(
+            warnings.append(
                 f"{begin} as any user with an unsigned token; set sasl.enabled.mechanisms "
                 f"without {_OAUTH}, or set sasl.oauthbearer.jwks.endpoint.url"
             )
-        return found
+        return warnings
 
 
-def _hosts(listener: ClientListener) -> set[str]:
+def _certificate_hosts(listener: ClientListener) -> set[str]:
     """Return the names and addresses by which clients may reach a listener."""
     hosts = {*_LOCAL_NAMES, socket.gethostname(), listener.advertised.host, listener.host}
     return hosts.difference(EVERY_INTERFACE)
 
 
-def _certified_users(
+def _certificate_users(
     listeners: tuple[ClientListener, ...],
     opened: tuple[ClientListener, ...],
     users: Mapping[str, str] | None,
@@ -286,10 +296,10 @@ def _certified_users(
         return ()
     if not users:
         raise ValueError("users is empty: name a user, for example {'app': 'secret'}")
-    protocols = [each.protocol for each in listeners]
-    if "SSL" in protocols and not any(each.startswith("SASL_") for each in protocols):
+    protocols = [listener.protocol for listener in listeners]
+    if "SSL" in protocols and not any(protocol.startswith("SASL_") for protocol in protocols):
         return tuple(users)
-    if not any(each.protocol.startswith("SASL_") for each in opened):
+    if not any(listener.protocol.startswith("SASL_") for listener in opened):
         raise ValueError(
             "users need a listener with SASL or TLS: set security to sasl_plaintext"
         )

@@ -26,7 +26,7 @@ _ENV, _FILE, _DIRECTORY = (
 )
 
 
-def with_provided(
+def resolve_placeholders(
     config: Mapping[str, str], environment: Mapping[str, str], is_read: Callable[[str], bool]
 ) -> dict[str, str]:
     """Return the configs with the values of their placeholders.
@@ -38,9 +38,9 @@ def with_provided(
         ConfigError: a placeholder has no provider or no value.
     """
 
-    def value(name: str, match: re.Match[str]) -> str:
+    def replace_placeholder(name: str, match: re.Match[str]) -> str:
         try:
-            return _provided(config, environment, match[1], match[2] or "", match[3])
+            return _provider_value(config, environment, match[1], match[2] or "", match[3])
         except OSError as error:
             problem = f"cannot read {error.filename}: {error.strerror}"
         except (ValueError, re.error) as error:
@@ -48,12 +48,14 @@ def with_provided(
         raise ConfigError(f"cannot fill in {' '.join(match[0].split())} in {name}: {problem}")
 
     return {
-        name: PLACEHOLDER.sub(partial(value, name), text) if is_read(name) else text
+        name: PLACEHOLDER.sub(partial(replace_placeholder, name), text)
+        if is_read(name)
+        else text
         for name, text in config.items()
     }
 
 
-def _provided(
+def _provider_value(
     config: Mapping[str, str],
     environment: Mapping[str, str],
     provider: str,
@@ -84,10 +86,12 @@ def _provided(
             f"minikafka runs no Java classes such as {kind}; write the value itself, or use "
             f"{_ENV}, {_FILE} or {_DIRECTORY}"
         )
-    return _stored(kind, _allowed(path, config, f"{prefix}.param.allowed.paths"), key)
+    return _read_value_from_file(
+        kind, _require_allowed_path(path, config, f"{prefix}.param.allowed.paths"), key
+    )
 
 
-def _stored(kind: str, path: Path, key: str) -> str:
+def _read_value_from_file(kind: str, path: Path, key: str) -> str:
     if kind == _DIRECTORY:
         if Path(key).name != key:
             raise ValueError(f"{key} must be the name of a file directly in {path}")
@@ -98,7 +102,7 @@ def _stored(kind: str, path: Path, key: str) -> str:
     return values[key]
 
 
-def _allowed(path: str, config: Mapping[str, str], name: str) -> Path:
+def _require_allowed_path(path: str, config: Mapping[str, str], name: str) -> Path:
     """Return the path, if the config `name` allows it."""
     if not path:
         raise ValueError("it must look like ${PROVIDER:PATH:KEY}")
@@ -106,7 +110,7 @@ def _allowed(path: str, config: Mapping[str, str], name: str) -> Path:
         return Path(path)
     plain = Path(os.path.normpath(path))
     if not any(
-        plain.is_relative_to(os.path.normpath(each)) for each in config[name].split(",")
+        plain.is_relative_to(os.path.normpath(allowed)) for allowed in config[name].split(",")
     ):
         raise ValueError(f"{name} does not allow {path}")
     return plain

@@ -20,8 +20,8 @@ def java_configs(environment: Mapping[str, str]) -> dict[str, str]:
     >>> java_configs({"KAFKA_OPTS": "-Xmx1g -Djava.security.auth.login.config=jaas.conf"})
     {'java.security.auth.login.config': 'jaas.conf'}
     """
-    found = _system_properties(environment)
-    return {name: found[name] for name in (JAAS_FILE, ALLOWED_URLS) if name in found}
+    properties = _system_properties(environment)
+    return {name: properties[name] for name in (JAAS_FILE, ALLOWED_URLS) if name in properties}
 
 
 def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:

@@ -93,12 +93,14 @@ class LoginPlan:
         """
         configs = ListenerConfigs(listener, (self._given,))
         is_signed = key_set_url(configs) is not None
-        enabled = self._enabled(configs, listener, is_signed=is_signed)
+        enabled = self._enabled_mechanisms(configs, listener, is_signed=is_signed)
         modules = {}
-        for mechanism in (each for each in MECHANISMS if each in enabled):
-            module = self._module(configs, listener, mechanism)
+        for mechanism in (name for name in MECHANISMS if name in enabled):
+            module = self._find_login_module(configs, listener, mechanism)
             if module is None:
-                self._check_without_module(configs, listener, mechanism, is_signed=is_signed)
+                self._check_missing_login_module(
+                    configs, listener, mechanism, is_signed=is_signed
+                )
             is_complete = for_brokers and module is not None
             module = module or LoginModule(module_name(mechanism), {})
             if mechanism == "PLAIN":
@@ -116,10 +118,10 @@ class LoginPlan:
             )
         if _OAUTH in modules:
             token_rules(ListenerConfigs(listener, (self.configs, self._given)), release)
-        lacking = tuple(each for each in enabled if each not in MECHANISMS)
+        lacking = tuple(name for name in enabled if name not in MECHANISMS)
         return ListenerLogins(modules, is_signed, lacking)
 
-    def _enabled(
+    def _enabled_mechanisms(
         self, configs: ListenerConfigs, listener: str, *, is_signed: bool
     ) -> Sequence[str]:
         """Return the mechanisms that are set, or else those that have logins."""
@@ -128,18 +130,18 @@ class LoginPlan:
         if not self._names_logins:
             self.configs[_ENABLED] = ",".join(MECHANISMS)
             return MECHANISMS
-        found = [
-            each
-            for each in MECHANISMS
-            if (is_signed if each == _OAUTH else self.users)
-            or self._module(configs, listener, each)
+        mechanisms = [
+            mechanism
+            for mechanism in MECHANISMS
+            if (is_signed if mechanism == _OAUTH else self.users)
+            or self._find_login_module(configs, listener, mechanism)
         ]
-        if not found:
-            raise self._without_users(configs, listener)
-        self.configs[configs.own_name(_ENABLED)] = ",".join(found)
-        return found
+        if not mechanisms:
+            raise self._no_users_error(configs, listener)
+        self.configs[configs.own_name(_ENABLED)] = ",".join(mechanisms)
+        return mechanisms
 
-    def _module(
+    def _find_login_module(
         self, configs: ListenerConfigs, listener: str, mechanism: str
     ) -> LoginModule | None:
         """Return the module in the listener's config, or else in the JAAS file."""
@@ -147,33 +149,37 @@ class LoginPlan:
         if name in self._given:
             module = login_module(self._given[name], name)
             needed = module_name(mechanism)
-            if module.name != needed and (mechanism == "PLAIN" or module.name not in _KAFKAS):
+            if module.name != needed and (
+                mechanism == "PLAIN" or module.name not in _KAFKA_MODULES
+            ):
                 raise ConfigError(
                     f"{name} must begin with {needed}, not {module.name}: brokers run no other "
                     "Java classes"
                 )
             return module
-        found = [
-            each for each in self._section(listener) if each.name == module_name(mechanism)
+        modules = [
+            module
+            for module in self._jaas_section(listener)
+            if module.name == module_name(mechanism)
         ]
-        if not found:
+        if not modules:
             return None
         self.uses_file = True
         # As in Kafka, the first module that has an option decides.
         options = {
-            key: value for each in reversed(found) for key, value in each.options.items()
+            key: value for module in reversed(modules) for key, value in module.options.items()
         }
-        return LoginModule(found[0].name, options)
+        return LoginModule(modules[0].name, options)
 
     @cached_property
-    def _sections(self) -> Mapping[str, list[LoginModule]]:
+    def _jaas_sections(self) -> Mapping[str, list[LoginModule]]:
         return read_jaas_file(self._given[JAAS_FILE]) if JAAS_FILE in self._given else {}
 
-    def _section(self, listener: str) -> list[LoginModule]:
-        sections = self._sections
+    def _jaas_section(self, listener: str) -> list[LoginModule]:
+        sections = self._jaas_sections
         return sections.get(f"{listener.lower()}.{_SECTION}") or sections.get(_SECTION, [])
 
-    def _check_without_module(
+    def _check_missing_login_module(
         self, configs: ListenerConfigs, listener: str, mechanism: str, *, is_signed: bool
     ) -> None:
         """Refuse a mechanism that would have no users, or would accept every user."""
@@ -183,22 +189,26 @@ class LoginPlan:
                 f"user: set {KEY_SET}, or allow them with {configs.own_name(_JAAS, _OAUTH)}="
                 f"{OAUTH_MODULE} required;"
             )
-        has_scram = mechanism in SCRAM_MECHANISMS and self._scram_is_possible(configs)
-        if mechanism != _OAUTH and not (self.users or has_scram or self._section(listener)):
-            raise self._without_users(configs, listener, mechanism)
+        has_scram = mechanism in SCRAM_MECHANISMS and self._can_create_scram_users(configs)
+        if mechanism != _OAUTH and not (
+            self.users or has_scram or self._jaas_section(listener)
+        ):
+            raise self._no_users_error(configs, listener, mechanism)
 
-    def _scram_is_possible(self, configs: ListenerConfigs) -> bool:
+    def _can_create_scram_users(self, configs: ListenerConfigs) -> bool:
         """Return True if a client can log in by another mechanism, and create users of SCRAM."""
-        return any(configs.own_name(_JAAS, each) in self._given for each in MECHANISMS)
+        return any(
+            configs.own_name(_JAAS, mechanism) in self._given for mechanism in MECHANISMS
+        )
 
-    def _without_users(
+    def _no_users_error(
         self, configs: ListenerConfigs, listener: str, mechanism: str = "PLAIN"
     ) -> ConfigError:
         name = configs.own_name(_JAAS, mechanism)
         fix = f"set {name}"
         if JAAS_FILE in self._given:
             fix = f"add {module_name(mechanism)} to a section {_SECTION} of {self._given[JAAS_FILE]}"
-        others = [each for each in self._given if each.endswith(_JAAS)]
+        others = [key for key in self._given if key.endswith(_JAAS)]
         instead = (
             f" (the listener does not read {', '.join(others)} for that)" if others else ""
         )
@@ -207,7 +217,7 @@ class LoginPlan:
         )
 
 
-_KAFKAS = (PLAIN_MODULE, SCRAM_MODULE, OAUTH_MODULE)
+_KAFKA_MODULES = (PLAIN_MODULE, SCRAM_MODULE, OAUTH_MODULE)
 
 
 def _with_users(module: LoginModule, users: Mapping[str, str]) -> LoginModule:

@@ -59,7 +59,7 @@ class RunCertificates:
         _write_secret(self.client_file, self._authority.issue(CLIENT_NAME))
         _write_secret(secret, self._authority.secret_pem)
 
-    def file_of(self, user: str | None, lead_s: int) -> Path:
+    def client_file_for(self, user: str | None, lead_s: int) -> Path:
         """Return a file with a key and a certificate for a client, valid for a year.
 
         Args:
@@ -107,7 +107,7 @@ def run_certificates() -> RunCertificates:
     except BaseException:
         shutil.rmtree(folder)
         raise
-    weakref.finalize(made, _remove, folder, os.getpid())
+    weakref.finalize(made, _remove_folder_if_owner, folder, os.getpid())
     return made
 
 
@@ -117,7 +117,7 @@ class SharedCertificates:
     They are in a folder for temporary files. Each process holds a shared lock on it until `close`.
 
     Args:
-        data: a folder in which the authority outlasts all processes; see `keep`.
+        data: a folder in which the authority outlasts all processes; see `save_authority`.
     """
 
     def __init__(self, name: str, data: Path | None) -> None:
@@ -140,7 +140,7 @@ class SharedCertificates:
                 return RunCertificates(self._folder)
         raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
 
-    def keep(self) -> None:
+    def save_authority(self) -> None:
         """Copy the authority to `data`, so that clients still trust a cluster that starts again."""
         if self._kept is not None and self._lock is not None:
             new = self._kept.with_suffix(".new")
@@ -170,7 +170,7 @@ class SharedCertificates:
             shutil.rmtree(made, ignore_errors=True)
 
 
-def _remove(folder: Path, owner: int) -> None:
+def _remove_folder_if_owner(folder: Path, owner: int) -> None:
     # A forked process must not remove the files of its parent.
     if os.getpid() == owner:
         shutil.rmtree(folder, ignore_errors=True)

@@ -36,6 +36,6 @@ class SecuredNode(Node):
 
     async def start(self) -> None:
         """Read the key sets, and start; see `Node.start`."""
-        for each in self._secure_listeners:
-            await each.load_keys(self.config)
+        for listener in self._secure_listeners:
+            await listener.load_keys(self.config)
         await super().start()

@@ -15,14 +15,14 @@ _OF_CLIENT = ("CERTIFICATE", "UNKNOWN_CA", "HANDSHAKE_FAILURE")
 """Parts of the alerts with which a broker refuses the certificate of a client."""
 
 
-def tls_failure(error: ssl.SSLError, host: str) -> str:
+def explain_tls_failure(error: ssl.SSLError, host: str) -> str:
     """Return the reason and the fix.
 
     Args:
         host: name or address to which the client has connected.
     """
     if isinstance(error, ssl.SSLCertVerificationError):
-        return _of_broker(error, host)
+        return _explain_rejected_certificate(error, host)
     reason = error.reason or str(error)
     if reason in _PLAINTEXT:
         return (
@@ -38,7 +38,7 @@ def tls_failure(error: ssl.SSLError, host: str) -> str:
     return f"TLS failed: {text}"
 
 
-def _of_broker(error: ssl.SSLCertVerificationError, host: str) -> str:
+def _explain_rejected_certificate(error: ssl.SSLCertVerificationError, host: str) -> str:
     """Return why the client refuses the certificate of the broker."""
     if error.verify_code in _OTHER_HOST:
         return (

@@ -50,16 +50,16 @@ def refuse_unenforced(listener: ClientListener, given: Mapping[str, str]) -> Non
     prefix = configs.own_name("")
     for name, text in given.items():
         if name.lower().startswith(prefix):
-            _check_own(name, name.lower().removeprefix(prefix), text)
-    _require(configs, _BUILDER, (BROKER_KEYS[_BUILDER].default or "",))
+            _check_listener_config(name, name.lower().removeprefix(prefix), text)
+    _require_supported_value(configs, _BUILDER, (BROKER_KEYS[_BUILDER].default or "",))
     if listener.protocol.endswith("SSL"):
         for name, allowed in _OF_TLS.items():
-            _require(configs, name, allowed)
+            _require_supported_value(configs, name, allowed)
     if listener.protocol.startswith("SASL_"):
         _check_sasl(configs, given)
 
 
-def _check_own(name: str, rest: str, text: str) -> None:
+def _check_listener_config(name: str, rest: str, text: str) -> None:
     key = BROKER_KEYS.get(rest) or BROKER_KEYS.get(rest.partition(".")[2])
     if key is None:
         return
@@ -71,15 +71,22 @@ def _check_own(name: str, rest: str, text: str) -> None:
 def _check_sasl(configs: ListenerConfigs, given: Mapping[str, str]) -> None:
     name = "sasl.enabled.mechanisms"
     enabled = configs.items(name) if configs.is_set(name) else MECHANISMS
-    known = {*(each for all_of in _HANDLERS.values() for each in all_of), _SCRAM_HANDLER}
-    for mechanism in (each for each in MECHANISMS if each in enabled):
+    known = {
+        *(handler for handlers in _HANDLERS.values() for handler in handlers),
+        _SCRAM_HANDLER,
+    }
+    for mechanism in (candidate for candidate in MECHANISMS if candidate in enabled):
         handler = "sasl.server.callback.handler.class"
         # Kafka reads it only with the mechanism in its name.
         if configs.own_text(handler, mechanism) or configs.text(handler) not in known:
-            _require(configs, handler, _HANDLERS.get(mechanism, (_SCRAM_HANDLER,)), mechanism)
+            _require_supported_value(
+                configs, handler, _HANDLERS.get(mechanism, (_SCRAM_HANDLER,)), mechanism
+            )
     if "OAUTHBEARER" not in enabled:
         return
-    _require(configs, "sasl.oauthbearer.jwt.validator.class", _VALIDATORS, "OAUTHBEARER")
+    _require_supported_value(
+        configs, "sasl.oauthbearer.jwt.validator.class", _VALIDATORS, "OAUTHBEARER"
+    )
     url = (configs.text(_KEY_SET, "OAUTHBEARER") or "").strip()
     if url and url not in map(str.strip, given.get(ALLOWED_URLS, url).split(",")):
         raise ConfigError(
@@ -87,7 +94,7 @@ def _check_sasl(configs: ListenerConfigs, given: Mapping[str, str]) -> None:
         )
 
 
-def _require(
+def _require_supported_value(
     configs: ListenerConfigs, name: str, allowed: Sequence[str], mechanism: str | None = None
 ) -> None:
     text = (configs.text(name, mechanism) or "").strip()
@@ -107,20 +114,23 @@ def unread_configs(
     Args:
         mechanisms: the enabled ones, by name of each listener with SASL.
     """
-    opened = {each.name for each in listeners}
+    opened = {listener.name for listener in listeners}
     names = given.get("controller.listener.names", "").upper().split(",")
     if given.get("process.roles", "").strip() == "controller":
         names = []
     # Brokers in one process open no listener for controllers, so it needs no protection.
     closed = tuple(
-        f"{_PREFIX}{each.strip()}.".lower() for each in names if each.strip() not in opened
+        f"{_PREFIX}{name.strip()}.".lower() for name in names if name.strip() not in opened
     )
     return [
         name
         for name, text in given.items()
         if _concerns_security(name, text, given)
         and not name.startswith(closed)
-        and not any(_reads(each, mechanisms.get(each.name, ()), name) for each in listeners)
+        and not any(
+            _listener_reads_config(listener, mechanisms.get(listener.name, ()), name)
+            for listener in listeners
+        )
     ]
 
 
@@ -129,7 +139,11 @@ def _concerns_security(name: str, text: str, given: Mapping[str, str]) -> bool:
     if name in AUTHORIZER_KEYS:
         return not given.get("authorizer.class.name")
     if name.startswith(_PREFIX):
-        return (".ssl." in name or ".sasl." in name) and not missing_part(name) and _key(name)
+        return (
+            (".ssl." in name or ".sasl." in name)
+            and not missing_part(name)
+            and _ends_with_security_config(name)
+        )
     if name in ("ssl.endpoint.identification.algorithm", "sasl.mechanism.controller.protocol"):
         return False
     is_default = name in BROKER_KEYS and text == (BROKER_KEYS[name].default or "")
@@ -137,14 +151,16 @@ def _concerns_security(name: str, text: str, given: Mapping[str, str]) -> bool:
     return name == JAAS_FILE or (is_known and not is_default and not missing_part(name))
 
 
-def _key(name: str) -> bool:
+def _ends_with_security_config(name: str) -> bool:
     """Return True if the name ends with a config of TLS or SASL."""
     return any(
-        name.endswith(f".{each}") for each in BROKER_KEYS if each.startswith(("ssl.", "sasl."))
+        name.endswith(f".{key}") for key in BROKER_KEYS if key.startswith(("ssl.", "sasl."))
     )
 
 
-def _reads(listener: ClientListener, mechanisms: Collection[str], name: str) -> bool:
+def _listener_reads_config(
+    listener: ClientListener, mechanisms: Collection[str], name: str
+) -> bool:
     rest = name.removeprefix(f"{_PREFIX}{listener.name.lower()}.")
     if rest.startswith("ssl."):
         needs_prefix = name == _CLIENT_AUTH and listener.protocol == "SASL_SSL"

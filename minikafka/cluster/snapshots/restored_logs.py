@@ -34,7 +34,7 @@ class ContinuedLogs:
     """The logs that one restore continues, for these groups and connected clients.
 
     Attributes:
-        image: that of the snapshot; `find` adds the internal topics that the clients need.
+        image: that of the snapshot; `find_newest_replicas` adds the internal topics that the clients need.
     """
 
     def __init__(
@@ -44,14 +44,16 @@ class ContinuedLogs:
         clients: Collection[ConnectedClients],
     ) -> None:
         self.image = image
-        self._fetched = {place for each in clients for _, place, _ in each.fetches(image)}
+        self._fetched = {
+            partition for client in clients for _, partition, _ in client.fetches(image)
+        }
         # A call within this process has the connection number 0, which never closes.
-        ids = {name for each in clients for n, name in each.transactional_ids.items() if n}
+        ids = {name for client in clients for n, name in client.transactional_ids.items() if n}
         owners = {OFFSETS_TOPIC: groups, TRANSACTIONS_TOPIC: ids}
         self._owners = {topic: names for topic, names in owners.items() if names}
         self._later: list[PartitionLog] = []
 
-    def find(
+    def find_newest_replicas(
         self,
         view: ClusterView,
         down: Collection[Storage],
@@ -74,25 +76,29 @@ class ContinuedLogs:
                 for name, topic in topics.items()
                 for number in range(len(topic.partitions))
             ]
-        for place in sorted(place for place in only if place.topic in topics):
-            may_have_ended = TRANSACTIONS_TOPIC in self._owners and _is_open(disks, place)
-            if place in self._fetched or place.topic in self._owners or may_have_ended:
-                logs = [*view.logs(*place).values()]
-                logs += [_stored_log(storage, self.image, place) for storage in down]
-                logs = [log for log in logs if log.topic_id == topics[place.topic].topic_id]
+        for partition in sorted(partition for partition in only if partition.topic in topics):
+            may_have_ended = TRANSACTIONS_TOPIC in self._owners and _has_open_transaction(
+                disks, partition
+            )
+            if partition in self._fetched or partition.topic in self._owners or may_have_ended:
+                logs = [*view.logs(*partition).values()]
+                logs += [_open_stored_log(storage, self.image, partition) for storage in down]
+                logs = [log for log in logs if log.topic_id == topics[partition.topic].topic_id]
                 logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
                 self._later += logs[-1:]
 
     def write(self, storage_of: Callable[[int], Storage], image: MetadataImage) -> None:
         """Continue the logs on the disks that were put back, for the ISRs of this image."""
         for later in self._later:
-            topic, number = place = later.partition
+            topic, number = partition = later.partition
             storages = map(storage_of, image.topics[topic].partitions[number].isr)
-            replicas = [(storage, _stored_log(storage, image, place)) for storage in storages]
+            replicas = [
+                (storage, _open_stored_log(storage, image, partition)) for storage in storages
+            ]
             end = max((log.log_end_offset for _, log in replicas), default=0)
             for storage, log in replicas:
                 if log.log_end_offset == end < later.log_end_offset:  # the others catch up
-                    _continue(log, later, self._owners.get(topic, ()))
+                    _extend_to_later_end(log, later, self._owners.get(topic, ()))
                 assert isinstance(storage, SavedStorage)
                 storage.logs[log.name] = log.save()
 
@@ -105,10 +111,12 @@ def _with_topic(
     key = (TOPIC_RESOURCE, name)
     if topic is None or name in image.topics:
         return image
-    placed = [each.replicas for each in topic.partitions]
+    placed = [partition.replicas for partition in topic.partitions]
     if any(broker not in brokers for replicas in placed for broker in replicas):
         return image
-    partitions = tuple(PartitionImage(each[0], 0, 0, each, each) for each in placed)
+    partitions = tuple(
+        PartitionImage(replicas[0], 0, 0, replicas, replicas) for replicas in placed
+    )
     return replace(
         image,
         topics={**image.topics, name: replace(topic, partitions=partitions)},
@@ -117,28 +125,34 @@ def _with_topic(
     )
 
 
-def _is_open(disks: Disks, place: TopicPartition) -> bool:
+def _has_open_transaction(disks: Disks, partition: TopicPartition) -> bool:
     """Return True if the partition has an open transaction on these disks."""
-    saved = (storage.logs.get(str(place)) for storage in disks.storages.values())
-    entries = (each for log in saved if log for each in log.opened.producers.entries.values())
-    return any(each.transaction_start is not None for each in entries)
+    saved = (storage.logs.get(str(partition)) for storage in disks.storages.values())
+    entries = (entry for log in saved if log for entry in log.opened.producers.entries.values())
+    return any(entry.transaction_start is not None for entry in entries)
 
 
-def _stored_log(storage: Storage, image: MetadataImage, place: TopicPartition) -> PartitionLog:
+def _open_stored_log(
+    storage: Storage, image: MetadataImage, partition: TopicPartition
+) -> PartitionLog:
     """Open a log of a broker that is down; it is empty if the broker has no such replica."""
-    topic_id = image.topics[place.topic].topic_id
-    name = str(place)
+    topic_id = image.topics[partition.topic].topic_id
+    name = str(partition)
     claim_directory(storage, name, topic_id)
-    return PartitionLog(place, topic_id, image.topic_config(place.topic), storage, name=name)
+    return PartitionLog(
+        partition, topic_id, image.topic_config(partition.topic), storage, name=name
+    )
 
 
-def _continue(log: PartitionLog, later: PartitionLog, names: Collection[str]) -> None:
+def _extend_to_later_end(
+    log: PartitionLog, later: PartitionLog, names: Collection[str]
+) -> None:
     def skip_to(end: int) -> None:
         epoch = max(0, log.epochs.latest_epoch)
         log.append_as_follower([*placeholders(log.log_end_offset, end, later.epochs, epoch)])
 
     for batch in later.batches():
-        if batch.base_offset >= log.log_end_offset and _stays(batch, log, names):
+        if batch.base_offset >= log.log_end_offset and _should_keep_batch(batch, log, names):
             skip_to(batch.base_offset)
             log.append_as_follower([batch])
     skip_to(later.log_end_offset)
@@ -146,7 +160,7 @@ def _continue(log: PartitionLog, later: PartitionLog, names: Collection[str]) ->
     log.advance_high_watermark(log.log_end_offset)
 
 
-def _stays(batch: Batch, log: PartitionLog, names: Collection[str]) -> bool:
+def _should_keep_batch(batch: Batch, log: PartitionLog, names: Collection[str]) -> bool:
     if batch.is_control:
         # Its coordinator would not end the transaction a second time.
         producer = log.producers.entries.get(batch.producer_id)
@@ -156,5 +170,5 @@ def _stays(batch: Batch, log: PartitionLog, names: Collection[str]) -> bool:
     is_group = log.partition.topic == OFFSETS_TOPIC
     decode = decode_record if is_group else decode_transaction
     field = "group_id" if is_group else "transactional_id"
-    records = (decode(each.key, each.value) for each in decode_records(batch))
-    return all(getattr(each, field, None) in names for each in records)
+    records = (decode(record.key, record.value) for record in decode_records(batch))
+    return all(getattr(record, field, None) in names for record in records)

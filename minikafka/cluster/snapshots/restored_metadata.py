@@ -34,7 +34,7 @@ from minikafka.core.records.record_parser import DecodedRecord
 _DIRECTORY = str(METADATA_PARTITION)
 
 
-def fenced_except(image: MetadataImage, running: Iterable[BrokerId]) -> MetadataImage:
+def fence_all_except(image: MetadataImage, running: Iterable[BrokerId]) -> MetadataImage:
     """Return the image after the controller has fenced all brokers but the running ones.
 
     Other replicas lead their partitions then, as after the end of the brokers' sessions.
@@ -47,7 +47,7 @@ def fenced_except(image: MetadataImage, running: Iterable[BrokerId]) -> Metadata
     return image
 
 
-def raised_image(
+def bump_epochs(
     image: MetadataImage, offset: Offset, incarnations: Mapping[BrokerId, uuid.UUID]
 ) -> MetadataImage:
     """Return the image at a later offset, with higher epochs and producer ids.
@@ -68,7 +68,9 @@ def raised_image(
         )
     topics = {
         name: TopicImage(
-            name, topic.topic_id, tuple(_raised(each, offset) for each in topic.partitions)
+            name,
+            topic.topic_id,
+            tuple(_with_epochs(partition, offset) for partition in topic.partitions),
         )
         for name, topic in image.topics.items()
     }
@@ -81,7 +83,7 @@ def raised_image(
     )
 
 
-def _raised(partition: PartitionImage, offset: Offset) -> PartitionImage:
+def _with_epochs(partition: PartitionImage, offset: Offset) -> PartitionImage:
     return replace(partition, leader_epoch=offset, partition_epoch=offset)
 
 

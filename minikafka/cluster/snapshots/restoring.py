@@ -85,7 +85,7 @@ class Snapshots:
     def version(self) -> object:
         """Return a value that changes with the cluster's state, and costs the same at any size."""
         hosting = self._local_hosting()
-        disks = [hosting.memory(broker) for broker in self._brokers.ids]
+        disks = [hosting.memory_storage(broker) for broker in self._brokers.ids]
         sizes = [(disk.size_bytes, disk.piece_count) for disk in disks]
         offsets = [node.broker.image.offset for node in self._brokers.nodes.values()]
         return self._restores, self._fault_count(), sizes, offsets
@@ -127,7 +127,7 @@ class Snapshots:
             voters=voters,
             given=self._brokers.given,
             configs=dict(self._brokers.configs),
-            members=self._members(),
+            members=self._group_members(),
             clients=[node.broker.clients for node in nodes.values()],
         )
 
@@ -140,13 +140,15 @@ class Snapshots:
             or previous.fault_count != self._fault_count()
             or previous.marks.keys() != marks.keys()
         ):
-            return hosting.disks({broker: _saved_logs(node) for broker, node in nodes.items()})
+            return hosting.copy_disks(
+                {broker: _saved_logs(node) for broker, node in nodes.items()}
+            )
         for partition in sorted(changed_partitions(previous.marks, marks)):
             logs = self._brokers.view.logs(*partition)
             for broker in nodes:
                 state = logs[broker].save() if broker in logs else None
                 storage = previous.disks.storages[broker]
-                storage.replace_log(str(partition), hosting.memory(broker), state)
+                storage.replace_log(str(partition), hosting.memory_storage(broker), state)
         return previous.disks
 
     def _descends_from(self, saved: SavedCluster) -> bool:
@@ -205,12 +207,14 @@ class Snapshots:
         self._restores += 1
         self._last_restored = 0  # in case this restore is interrupted
         self._saves_at_restore = self._saves
-        await (self._rewind if in_place else self._restart)(snapshot, continued, members, keep)
+        await (self._restore_in_place if in_place else self._restore_by_restart)(
+            snapshot, continued, members, keep
+        )
         self._last_restored = snapshot.number
         for problem in problems:
             warnings.warn(problem, stacklevel=1)
 
-    async def _rewind(
+    async def _restore_in_place(
         self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
     ) -> None:
         from minikafka.cluster.snapshots.rewinding import rewind
@@ -227,23 +231,25 @@ class Snapshots:
             await self._waits.wait_until(
                 lambda: all(node.broker.image.offset >= offset for node in nodes)
             )
-            await self._keep_members(snapshot, members)
+            await self._remove_other_members(snapshot, members)
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
         finally:
             for server in servers:
                 server.release()
 
-    async def _restart(
+    async def _restore_by_restart(
         self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
     ) -> None:
         brokers = self._brokers
         hosting = snapshot.hosting
         self._faults_at_restart = self._fault_count()
-        down = [hosting.storage(broker) for broker in self._down()]
-        continued.find(brokers.view, down, snapshot.disks, snapshot.registered)
+        down = [hosting.storage(broker) for broker in self._stopped_brokers()]
+        continued.find_newest_replicas(brokers.view, down, snapshot.disks, snapshot.registered)
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
-        machines += [self._stored_machine(hosting, broker) for broker in self._down()]
+        machines += [
+            self._stored_quorum_machine(hosting, broker) for broker in self._stopped_brokers()
+        ]
         former = [node.broker.replicas for node in brokers.nodes.values()]
         reused = {
             broker: node
@@ -258,7 +264,7 @@ class Snapshots:
                 node = brokers.nodes.pop(broker)
                 await (node.kill_broker(keep) if broker in reused else node.kill())
             brokers.rotated_keys.clear()
-            self._put_back(snapshot, machines, continued)
+            self._restore_disks_and_metadata(snapshot, machines, continued)
             for replicas in former:
                 replicas.release()
             for broker in snapshot.running:
@@ -266,10 +272,10 @@ class Snapshots:
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
             await self._wait_until_ready(snapshot)
-            await self._keep_members(snapshot, members)
+            await self._remove_other_members(snapshot, members)
         finally:
             for node in reused.values():
-                await node.unplug()
+                await node.reset_connections()
             for server in servers:
                 server.release()
 
@@ -280,7 +286,7 @@ class Snapshots:
         for _ in range(TURNS):  # the brokers notice which clients have closed their connections
             await pause(hosting.time, 0)
 
-    def _members(self) -> dict[Member, int]:
+    def _group_members(self) -> dict[Member, int]:
         return {
             member: runner.partition.topic_partition.partition
             for runner in self._group_runners()
@@ -289,13 +295,15 @@ class Snapshots:
 
     def _running_members(self, snapshot: SavedCluster) -> set[Member]:
         """Return the members of the snapshot that have not left, and new ones with a client."""
-        loaded = [each for each in self._group_runners() if not each.loading]
-        known = {each.partition.topic_partition.partition for each in loaded}
+        loaded = [runner for runner in self._group_runners() if not runner.loading]
+        known = {runner.partition.topic_partition.partition for runner in loaded}
         connected = [node.broker.groups.connected for node in self._brokers.nodes.values()]
-        return {member for member, at in snapshot.members.items() if at not in known} | {
+        return {
+            member for member, partition in snapshot.members.items() if partition not in known
+        } | {
             member
-            for member in self._members()
-            if member in snapshot.members or any(member in each for each in connected)
+            for member in self._group_members()
+            if member in snapshot.members or any(member in members for members in connected)
         }
 
     def _running_groups(
@@ -309,7 +317,11 @@ class Snapshots:
         for name in sorted(groups):
             with suppress(KafkaError):  # its coordinator is down
                 group = self._waits.group(name)
-                read = {each.topic for member in group.members for each in member.partitions}
+                read = {
+                    partition.topic
+                    for member in group.members
+                    for partition in member.partitions
+                }
                 lost = sorted(read - snapshot.image.topics.keys())
                 if lost or group.kind == "share":  # the brokers have a share group's positions
                     groups.remove(name)
@@ -331,10 +343,10 @@ class Snapshots:
             )
         return hosting
 
-    def _down(self) -> list[int]:
+    def _stopped_brokers(self) -> list[int]:
         return [broker for broker in self._brokers.ids if broker not in self._brokers.nodes]
 
-    def _stored_machine(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
+    def _stored_quorum_machine(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
         """Return the quorum state of a broker that is down."""
         return open_quorum_machine(
             self._brokers.configs[broker],
@@ -344,24 +356,24 @@ class Snapshots:
             self._brokers.next_seeds(broker),
         )
 
-    def _put_back(
+    def _restore_disks_and_metadata(
         self, snapshot: SavedCluster, machines: list[QuorumMachine], continued: ContinuedLogs
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.snapshots.restored_metadata import (
-            fenced_except,
+            bump_epochs,
+            fence_all_except,
             metadata_checkpoint,
-            raised_image,
             store_metadata,
         )
 
         hosting = snapshot.hosting
-        hosting.put_back(snapshot.disks)
+        hosting.restore_disks(snapshot.disks)
         ends = [machine.log.log_end_offset for machine in machines]
         offset = max(snapshot.image.offset, *ends) + len(snapshot.brokers) + 1
         epoch = max(snapshot.image.epoch, *(machine.epoch for machine in machines))
-        image = raised_image(
-            fenced_except(continued.image, snapshot.registered),
+        image = bump_epochs(
+            fence_all_except(continued.image, snapshot.registered),
             offset,
             {
                 broker: incarnation_id(self._brokers.next_seeds(broker))
@@ -385,9 +397,9 @@ class Snapshots:
         deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
         for broker in snapshot.running:
             node = self._brokers.nodes[broker]
-            await node.within(node.ready(deadline))
+            await node.run_in_context(node.wait_until_ready(deadline))
 
-    async def _keep_members(self, snapshot: SavedCluster, members: set[Member]) -> None:
+    async def _remove_other_members(self, snapshot: SavedCluster, members: set[Member]) -> None:
         """Remove the other members, because a rebalance would wait for them.
 
         A member that joined after the snapshot may belong to an application that was slow to start,

@@ -86,11 +86,14 @@ def _only_adds_topics(old: MetadataImage, new: MetadataImage) -> bool:
         configs == old.configs
         and _other_metadata(old) == _other_metadata(new)
         and have_same_acls(old, new)
-        and all(_is_same(topic, new.topics.get(name)) for name, topic in old.topics.items())
+        and all(
+            _is_same_except_epochs(topic, new.topics.get(name))
+            for name, topic in old.topics.items()
+        )
     )
 
 
-def _is_same(old: TopicImage, new: TopicImage | None) -> bool:
+def _is_same_except_epochs(old: TopicImage, new: TopicImage | None) -> bool:
     if old == new:
         return True
     return (
@@ -108,10 +111,12 @@ async def rewind(
     Hold the servers for clients first.
     """
     for node in brokers.nodes.values():
-        _interrupt(node, keep_clients)
+        _interrupt_clients(node, keep_clients)
     changed = changed_partitions(saved.marks, log_marks(brokers.nodes))
-    changed.update(_with_classic_groups(brokers))
-    continued.find(brokers.view, (), saved.disks, saved.registered, only=changed)
+    changed.update(_classic_group_partitions(brokers))
+    continued.find_newest_replicas(
+        brokers.view, (), saved.disks, saved.registered, only=changed
+    )
     kept = continued.image.topics
     partitions = sorted(partition for partition in changed if partition.topic in kept)
     image = brokers.view.image()
@@ -121,21 +126,23 @@ async def rewind(
         for broker in brokers.view.partition_image(*partition).replicas:
             dropped.append(brokers.nodes[broker].broker.replicas.drop(partition))
             source = saved.disks.storages[broker]
-            saved.hosting.memory(broker).replace_log(name, source, source.logs.get(name))
+            saved.hosting.memory_storage(broker).replace_log(
+                name, source, source.logs.get(name)
+            )
     continued.write(saved.hosting.storage, image)
     for log in dropped:
         log.release()
-    records = tuple(_records(image, kept, partitions))
+    records = tuple(_rewind_metadata_records(image, kept, partitions))
     controller = brokers.nodes[brokers.view.controller()].broker
     await controller.quorum.decide(lambda *_: Decision(records, None))
     return controller.image.offset
 
 
-def _interrupt(node: Node, keep_clients: bool) -> None:
+def _interrupt_clients(node: Node, keep_clients: bool) -> None:
     """End the requests of clients, and forget what a restarted broker would not know."""
     broker = node.broker
     broker.purgatory.expire_all(ParkedFetch)
-    node.hang_up()
+    node.fail_pending_calls()
     for server in node.client_servers:
         for connection in server.connections:
             if not (keep_clients and connection.is_at_rest):
@@ -146,7 +153,7 @@ def _interrupt(node: Node, keep_clients: bool) -> None:
     broker.work.restart_periods()
 
 
-def _with_classic_groups(brokers: Brokers) -> Iterator[TopicPartition]:
+def _classic_group_partitions(brokers: Brokers) -> Iterator[TopicPartition]:
     """Yield the partitions of classic groups, which write no record until a rebalance ends."""
     for node in brokers.nodes.values():
         for runner in node.broker.groups.all():
@@ -154,7 +161,7 @@ def _with_classic_groups(brokers: Brokers) -> Iterator[TopicPartition]:
                 yield runner.partition.topic_partition
 
 
-def _records(
+def _rewind_metadata_records(
     image: MetadataImage, kept: Collection[str], partitions: Collection[TopicPartition]
 ) -> Iterator[MetadataRecord]:
     for name, topic in image.topics.items():

@@ -158,9 +158,9 @@ def _merged_image(
     )
 
 
-def have_same_acls(one: MetadataImage, other: MetadataImage) -> bool:
+def have_same_acls(image: MetadataImage, other: MetadataImage) -> bool:
     """Return True if two images have the same ACLs."""
-    return set(one.acls or ()) == set(other.acls or ())
+    return set(image.acls or ()) == set(other.acls or ())
 
 
 def _changed_keys(old: Mapping[Any, Any], new: Mapping[Any, Any]) -> list[Any]:

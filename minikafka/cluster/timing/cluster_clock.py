@@ -91,7 +91,7 @@ class ClusterClock:
         self._nodes = nodes
         self._hosting = hosting
         self._lock = asyncio.Lock()
-        self._patience_s = 0.0
+        self._wait_left_s = 0.0
 
     async def advance(
         self, seconds: float = 0, *, minutes: float = 0, hours: float = 0, days: float = 0
@@ -115,10 +115,10 @@ class ClusterClock:
                 "would move it back: use a cluster in memory"
             )
         async with self._lock:
-            self._patience_s = SETTLE_S
+            self._wait_left_s = SETTLE_S
             # Let the brokers notice closed connections first, so that those sessions can
             # expire.
-            await self._settle()
+            await self._wait_until_idle()
             for node in self._nodes.values():
                 node.broker.cleaner.before_advance()
             skipped_ms = 0
@@ -126,17 +126,19 @@ class ClusterClock:
                 for node in self._nodes.values():
                     node.broker.groups.skip(total_ms - skipped_ms, first=step == 1)
                 least_ms = math.ceil(total_ms * GROWTH ** (step - STEPS_MAX)) - skipped_ms
-                step_ms = min(total_ms - skipped_ms, max(1, least_ms, self._until_due_ms()))
+                step_ms = min(
+                    total_ms - skipped_ms, max(1, least_ms, self._ms_until_next_deadline())
+                )
                 self._hosting.advance(step_ms)
                 skipped_ms += step_ms
-                await self._settle()
+                await self._wait_until_idle()
                 if skipped_ms >= total_ms:
                     break
             for node in tuple(self._nodes.values()):
-                await node.within(check_now(node.broker))
-            await self._settle()
+                await node.run_in_context(run_periodic_checks(node.broker))
+            await self._wait_until_idle()
 
-    def _until_due_ms(self) -> int:
+    def _ms_until_next_deadline(self) -> int:
         """Return the time to the next session or rebalance timeout of a group, or a very long time.
 
         Other timeouts do not cause new ones.
@@ -144,24 +146,24 @@ class ClusterClock:
         deadlines_ms = [
             deadline_ms
             for node in self._nodes.values()
-            for each in node.broker.groups.all()
-            if (deadline_ms := each.coordinator.next_deadline_ms()) is not None
+            for runner in node.broker.groups.all()
+            if (deadline_ms := runner.coordinator.next_deadline_ms()) is not None
         ]
         if not deadlines_ms:
             return DAYS_MAX * 86_400_000
         return min(deadlines_ms) - self._hosting.clock.monotonic_ms()
 
-    async def _settle(self) -> None:
+    async def _wait_until_idle(self) -> None:
         """Wait until the brokers have finished their work, or `SETTLE_S` is used up."""
         if isinstance(self._hosting, LocalHosting):
             for _ in range(TURNS):
                 await pause(self._hosting.time, 0)
         else:
             await pause(self._hosting.time, POLL_S)
-        while self._patience_s > 0 and not are_settled(
+        while self._wait_left_s > 0 and not are_idle(
             [node.broker for node in self._nodes.values() if not node.paused]
         ):
-            self._patience_s -= POLL_S
+            self._wait_left_s -= POLL_S
             await pause(self._hosting.time, POLL_S)
 
 
@@ -170,32 +172,32 @@ def _coordinators(broker: Broker) -> Iterator[CoordinatorRunner[Any]]:
     yield from broker.transactions.all()
 
 
-async def check_now(broker: Broker) -> None:
+async def run_periodic_checks(broker: Broker) -> None:
     """Run a broker's infrequent periodic checks now: retention, compaction, all expiries."""
     broker.cleaner.run_retention()
     broker.cleaner.expire_producers()
-    for each in _coordinators(broker):
-        each.check_now()
+    for runner in _coordinators(broker):
+        runner.check_now()
     await broker.cleaner.clean()
 
 
-def are_settled(brokers: Collection[Broker]) -> bool:
+def are_idle(brokers: Collection[Broker]) -> bool:
     """Return True if the brokers have finished all work that they have begun.
 
     All records are committed, all brokers have the newest metadata, and ended transactions have
     their markers.
     """
     offsets = {broker.image.offset for broker in brokers}
-    return len(offsets) <= 1 and all(_is_settled(broker) for broker in brokers)
+    return len(offsets) <= 1 and all(_is_idle(broker) for broker in brokers)
 
 
-def _is_settled(broker: Broker) -> bool:
+def _is_idle(broker: Broker) -> bool:
     machine = broker.quorum.machine
     if machine.is_leader and machine.log.log_end_offset != broker.image.offset:
         return False
-    if any(each.loading or each.waiting_count for each in _coordinators(broker)):
+    if any(runner.loading or runner.waiting_count for runner in _coordinators(broker)):
         return False
-    if any(each.coordinator.is_ending for each in broker.transactions.all()):
+    if any(runner.coordinator.is_ending for runner in broker.transactions.all()):
         return False
     for partition in broker.replicas:
         leader = partition.leader

@@ -65,14 +65,18 @@ def fast_defaults(
     """
     if one_of("defaults", defaults or "minikafka", ("minikafka", "kafka")) == "kafka":
         return {}
-    found = {name: value for name, value in _GROUPS_SOONER.items() if _fits(name, value, given)}
+    configs = {
+        name: value
+        for name, value in _GROUPS_SOONER.items()
+        if _meets_lower_bound(name, value, given)
+    }
     for group in _FAILOVER_SOONER if failover else ():
         if not any(name in given for name in group):
-            found.update(group)
-    return found
+            configs.update(group)
+    return configs
 
 
-def _fits(name: str, value: ConfigInput, given: Mapping[str, ConfigInput]) -> bool:
+def _meets_lower_bound(name: str, value: ConfigInput, given: Mapping[str, ConfigInput]) -> bool:
     """Return False if the user's lower bound rules out the value, so that Kafka's default holds."""
     *kind, rest = name.split(".", 2)
     bound = ".".join([*kind, "min", rest])

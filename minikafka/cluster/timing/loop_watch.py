@@ -59,13 +59,13 @@ class LoopWatch:
         if self._thread is not None and self._process_id == os.getpid():
             self._thread.join()
 
-    def blocked(self) -> str | None:
+    def describe_longest_block(self) -> str | None:
         """Describe the call that has blocked the loop for the longest time, or return None."""
         if self._longest is None:
             return None
-        seconds, place = self._longest
+        seconds, line = self._longest
         return (
-            f"the event loop of the brokers was blocked for {seconds:.0f} s by {place}\n"
+            f"the event loop of the brokers was blocked for {seconds:.0f} s by {line}\n"
             "  A blocking client needs the fixture `kafka`, minikafka.Cluster or asyncio.to_thread."
         )
 
@@ -80,32 +80,32 @@ class LoopWatch:
                 self._is_answered = False
                 seconds_at = {}
                 with suppress(RuntimeError):  # the loop is closed
-                    self._loop.call_soon_threadsafe(self._answer)
-            elif place := self._blocking_line():
-                seconds_at[place] = seconds_at.get(place, 0.0) + pause_s
-                self._note(seconds_at[place], place)
+                    self._loop.call_soon_threadsafe(self._answer_probe)
+            elif line := self._blocking_line():
+                seconds_at[line] = seconds_at.get(line, 0.0) + pause_s
+                self._record_blocking_call(seconds_at[line], line)
 
     def _blocking_line(self) -> str | None:
         # The frames change while they are read, and the test may have mocked what reads the
         # source. An exception in this thread would fail the test, only for the sake of a hint.
         try:
-            return _caller(frame_of_thread(self._loop_thread))
+            return _innermost_application_line(frame_of_thread(self._loop_thread))
         except Exception:  # noqa: BLE001
             return "an unknown line"
 
-    def _answer(self) -> None:
+    def _answer_probe(self) -> None:
         self._is_answered = True
         self.time.catch_up()
 
-    def _note(self, seconds: float, place: str) -> None:
+    def _record_blocking_call(self, seconds: float, line: str) -> None:
         before_s = 0.0 if self._longest is None else self._longest[0]
         if seconds >= BLOCKED_S and seconds > before_s:
-            self._longest = seconds, place
+            self._longest = seconds, line
             if before_s < LOGGED_S <= seconds:
-                logger.warning("%s", self.blocked())
+                logger.warning("%s", self.describe_longest_block())
 
 
-def _caller(frame: FrameType | None) -> str | None:
+def _innermost_application_line(frame: FrameType | None) -> str | None:
     """Return the innermost line of the application, or None if the application does not block."""
     while frame is not None:
         # A frame of another thread may have ended, and Python 3.11 then shows no globals.

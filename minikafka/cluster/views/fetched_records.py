@@ -29,7 +29,7 @@ FETCH_VERSION = 12
 _PARTITION_BYTES_MAX = 1 << 20
 
 
-def read_isolation(text: str) -> Isolation:
+def parse_isolation(text: str) -> Isolation:
     """Return the isolation level that `text` names, in any letter case.
 
     Raises:
@@ -51,8 +51,8 @@ def fetch_request(
     """Return the request for the records from each position on."""
     wanted: dict[str, list[FetchPartition]] = {}
     for (topic, number), offset in positions.items():
-        each = FetchPartition(number, fetch_offset=offset, max_bytes=partition_bytes_max)
-        wanted.setdefault(topic, []).append(each)
+        partition = FetchPartition(number, fetch_offset=offset, max_bytes=partition_bytes_max)
+        wanted.setdefault(topic, []).append(partition)
     return FetchRequest(
         max_wait_ms=max_wait_ms,
         min_bytes=min_bytes,
@@ -64,7 +64,7 @@ def fetch_request(
 
 
 def read_partition(
-    place: TopicPartition,
+    partition: TopicPartition,
     result: FetchPartitionResponse,
     position: int,
     isolation: Isolation = "read_uncommitted",
@@ -75,7 +75,7 @@ def read_partition(
     if isolation == "read_committed":
         batches = without_aborted(batches, result.aborted_transactions or ())
     return [
-        each for batch in batches for each in consumer_records(place, batch, position)
+        record for batch in batches for record in consumer_records(partition, batch, position)
     ], after
 
 
@@ -122,7 +122,7 @@ def without_aborted(
     Args:
         aborted: (producer id, first offset) of the aborted transactions among them.
     """
-    to_come = sorted(aborted, key=lambda each: each[1], reverse=True)
+    to_come = sorted(aborted, key=lambda transaction: transaction[1], reverse=True)
     aborting: dict[int, bool] = {}
     kept = []
     for batch in batches:

@@ -28,29 +28,29 @@ if TYPE_CHECKING:
     )
 
 
-def unknown_topic(topic: str, image: MetadataImage) -> KafkaError:
+def unknown_topic_error(topic: str, image: MetadataImage) -> KafkaError:
     """Return the error for a topic that does not exist."""
-    text = f"there is no topic {topic!r}{_hint(topic, image)}"
+    text = f"there is no topic {topic!r}{_topic_name_hint(topic, image)}"
     return KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
 
 
-def _unknown_partition(topic: str, partition: int, image: MetadataImage) -> KafkaError:
-    known = image.topics.get(topic)
-    if known is None:
-        hint = _hint(topic, image)
+def _unknown_partition_error(topic: str, partition: int, image: MetadataImage) -> KafkaError:
+    topic_image = image.topics.get(topic)
+    if topic_image is None:
+        hint = _topic_name_hint(topic, image)
     else:
-        hint = f": the last partition is {topic}-{len(known.partitions) - 1}"
+        hint = f": the last partition is {topic}-{len(topic_image.partitions) - 1}"
     text = f"there is no partition {topic}-{partition}{hint}"
     return KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, text)
 
 
-def _hint(topic: str, image: MetadataImage) -> str:
+def _topic_name_hint(topic: str, image: MetadataImage) -> str:
     """Name the topic that differs only in letter case or spaces.
 
     Waits call this again and again, so it does not look for the most similar name.
     """
     meant = topic.strip().lower()
-    near = next((each for each in image.topics if each.lower() == meant), None)
+    near = next((name for name in image.topics if name.lower() == meant), None)
     return "" if near is None else f"; did you mean the topic {near!r}?"
 
 
@@ -94,10 +94,10 @@ class ClusterView:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
         image = self.image()
-        found = image.partition(TopicPartition(topic, partition))
-        if found is None:
-            raise _unknown_partition(topic, partition, image)
-        return found
+        state = image.partition(TopicPartition(topic, partition))
+        if state is None:
+            raise _unknown_partition_error(topic, partition, image)
+        return state
 
     def partitions(self, topic: str) -> list[int]:
         """Return the partition numbers of a topic in ascending order.
@@ -106,10 +106,10 @@ class ClusterView:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
         image = self.image()
-        found = image.topics.get(topic)
-        if found is None:
-            raise unknown_topic(topic, image)
-        return list(range(len(found.partitions)))
+        topic_image = image.topics.get(topic)
+        if topic_image is None:
+            raise unknown_topic_error(topic, image)
+        return list(range(len(topic_image.partitions)))
 
     def leader(self, topic: str, partition: int) -> int | MaybeNone:
         """Return the id of the partition's leader, or None if it has no leader.
@@ -143,12 +143,12 @@ class ClusterView:
 
     def logs(self, topic: str, partition: int) -> dict[int, PartitionLog]:
         """Return the logs of a partition by id of the broker, for running brokers."""
-        found = {}
+        logs = {}
         for broker in sorted(self.nodes):
-            log = self._log(broker, topic, partition)
+            log = self._replica_log(broker, topic, partition)
             if log is not None:
-                found[broker] = log
-        return found
+                logs[broker] = log
+        return logs
 
     def records(
         self,
@@ -171,42 +171,43 @@ class ClusterView:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
         """
-        from minikafka.cluster.views.fetched_records import consumer_records, read_isolation
+        from minikafka.cluster.views.fetched_records import consumer_records, parse_isolation
         from minikafka.cluster.views.replica_reading import readable_batches
 
-        isolation = read_isolation(isolation)
+        isolation = parse_isolation(isolation)
         numbers = self.partitions(topic) if partition is None else [partition]
-        found: list[Record] = []
+        records: list[Record] = []
         for number in numbers:
             log = self.leader_log(topic, number)
-            place = TopicPartition(topic, number)
+            topic_partition = TopicPartition(topic, number)
             if log is None:
                 raise KafkaError(
-                    ErrorCode.LEADER_NOT_AVAILABLE, f"{place} has no running leader"
+                    ErrorCode.LEADER_NOT_AVAILABLE, f"{topic_partition} has no running leader"
                 )
             for batch in readable_batches(log, isolation):
-                found += consumer_records(place, batch, log.log_start_offset)
-        return found
+                records += consumer_records(topic_partition, batch, log.log_start_offset)
+        return records
 
     def committed_everywhere(self, topic: str) -> Callable[[], bool]:
         """Return a predicate: True when the ISRs have reached the current high watermarks."""
         watermarks = {
             partition: max(
-                (each.high_watermark for each in self._states(topic, partition)), default=0
+                (state.high_watermark for state in self._isr_states(topic, partition)),
+                default=0,
             )
             for partition in self.partitions(topic)
         }
 
-        def known() -> bool:
+        def isr_has_caught_up() -> bool:
             return all(
                 state.high_watermark >= watermark
                 for partition, watermark in watermarks.items()
-                for state in self._states(topic, partition)
+                for state in self._isr_states(topic, partition)
             )
 
-        return known
+        return isr_has_caught_up
 
-    def _states(self, topic: str, partition: int) -> Collection[ReplicaState]:
+    def _isr_states(self, topic: str, partition: int) -> Collection[ReplicaState]:
         """Return the states of the running in-sync replicas."""
         from minikafka.cluster.views.replica_reading import replica_state
 
@@ -235,7 +236,7 @@ class ClusterView:
                 it has no replica of the partition.
         """
         self.node(broker_id)
-        log = self._log(broker_id, topic, partition)
+        log = self._replica_log(broker_id, topic, partition)
         if log is None:
             raise KafkaError(
                 ErrorCode.REPLICA_NOT_AVAILABLE,
@@ -272,7 +273,7 @@ class ClusterView:
         The broker with the newest metadata counts.
         """
         machines = [self.nodes[broker].broker.quorum.machine for broker in sorted(self.nodes)]
-        newest = max(machines, key=lambda each: each.high_watermark, default=None)
+        newest = max(machines, key=lambda machine: machine.high_watermark, default=None)
         return None if newest is None else newest.voter_set
 
     def status(self) -> str:
@@ -280,7 +281,7 @@ class ClusterView:
         if not self.nodes:
             return "no broker is running"
         image = self.image()
-        unfenced = {broker for broker, each in image.brokers.items() if not each.fenced}
+        unfenced = {broker for broker, state in image.brokers.items() if not state.fenced}
         lines = [f"metadata offset {image.offset}"]
         lines += [
             f"broker {broker}: applied {self.nodes[broker].broker.image.offset}, "
@@ -294,7 +295,7 @@ class ClusterView:
         ]
         return "\n".join(lines)
 
-    def _log(self, broker_id: int, topic: str, partition: int) -> PartitionLog | None:
+    def _replica_log(self, broker_id: int, topic: str, partition: int) -> PartitionLog | None:
         replica = self.nodes[broker_id].broker.replicas.partition((topic, partition))
         return None if replica is None else replica.log
 
@@ -314,7 +315,7 @@ class ClusterView:
         """
         image = self.image()
         if topic not in image.topics:
-            raise unknown_topic(topic, image)
+            raise unknown_topic_error(topic, image)
         leaders = []
         for number, state in enumerate(image.topics[topic].partitions):
             node = self.nodes.get(state.leader)

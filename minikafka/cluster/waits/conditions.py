@@ -46,7 +46,7 @@ class ConditionSource(Protocol):
         ...
 
 
-def holds(predicate: Callable[[], object]) -> Condition:
+def predicate_condition(predicate: Callable[[], object]) -> Condition:
     """Return a `Condition` that checks a predicate of the caller.
 
     Raises:
@@ -95,12 +95,12 @@ def group_has_consumed(cluster: ConditionSource, name: str) -> Condition:
             return f"there is no group {name!r}"
         if not group.offsets:
             return f"group {name!r} has no partitions and has committed nothing ({group.state})"
-        return _uncommitted(group, finder)
+        return _describe_uncommitted(group, finder)
 
     return condition
 
 
-def _uncommitted(group: Group, finder: RecordFinder) -> str | None:
+def _describe_uncommitted(group: Group, finder: RecordFinder) -> str | None:
     finder.begin_check()
     behind = []
     for partition, offset in group.offsets.items():
@@ -115,7 +115,7 @@ def _uncommitted(group: Group, finder: RecordFinder) -> str | None:
                 behind.append(f"{partition} at {offset.committed} of {offset.high_watermark}")
     if not behind:
         return None
-    return f"group {group.name!r} has not committed everything: {_listed(behind)}"
+    return f"group {group.name!r} has not committed everything: {_format_items(behind)}"
 
 
 def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
@@ -124,17 +124,17 @@ def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
     def condition() -> str | None:
         behind = []
         for state in cluster.replica_sets(topic):
-            missing = [str(each) for each in state.replicas if each not in state.isr]
+            missing = [str(replica) for replica in state.replicas if replica not in state.isr]
             name = f"{state.topic}-{state.partition}"
             if not state.has_leader:
                 behind.append(f"{name} has no leader")
             elif missing:
                 behind.append(f"{name} lacks {' and '.join(missing)}")
-        return f"not all replicas are in sync: {_listed(behind)}" if behind else None
+        return f"not all replicas are in sync: {_format_items(behind)}" if behind else None
 
     return condition
 
 
-def _listed(items: list[str]) -> str:
+def _format_items(items: list[str]) -> str:
     left = len(items) - _SHOWN_MAX
     return ", ".join(items[:_SHOWN_MAX]) + (f" and {left} more" if left > 0 else "")

@@ -152,7 +152,7 @@ class GroupSource(Protocol):
         """
         ...
 
-    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         ...
 
@@ -168,7 +168,7 @@ def read_group(source: GroupSource, name: str, *, offsets: bool = True) -> Group
         return Group(name)
     for listed in listed_groups(source, coordinator):
         if listed.group_id == name:
-            return _group(source, coordinator, listed, members=True, offsets=offsets)
+            return _describe_group(source, coordinator, listed, members=True, offsets=offsets)
     # A broker also omits a group that it does not coordinate yet, or that the user may not see.
     # This request fails in both cases.
     committed_offsets(source, coordinator, name)
@@ -179,7 +179,7 @@ def listed_groups(source: GroupSource, broker_id: int) -> Sequence[Any]:
     """Return the entries of a broker's ListGroups response."""
     shape: Shape = {"states_filter": [], "types_filter": []}
     response = source.ask(broker_id, ApiKey.LIST_GROUPS, shape)
-    _check(response)
+    _raise_if_error(response)
     return list(response.groups)
 
 
@@ -192,31 +192,31 @@ def groups_at(
         members, offsets: False leaves them out, which saves requests for each group.
     """
     return [
-        _group(source, broker_id, listed, members=members, offsets=offsets)
+        _describe_group(source, broker_id, listed, members=members, offsets=offsets)
         for listed in listed_groups(source, broker_id)
     ]
 
 
-def _group(
+def _describe_group(
     source: GroupSource, broker_id: int, listed: Any, *, members: bool, offsets: bool
 ) -> Group:
     name = listed.group_id
     kind = str(optional(listed, "group_type", None) or "classic").lower()
-    found = _members(source, broker_id, name, kind) if members else ()
+    group_members = _describe_members(source, broker_id, name, kind) if members else ()
     return Group(
         name=name,
         state=str(optional(listed, "group_state", "")),
-        members=found,
+        members=group_members,
         kind=kind,
         protocol_type=listed.protocol_type,
         coordinator=broker_id,
-        offsets=_offsets(source, broker_id, listed, found)
+        offsets=_group_offsets(source, broker_id, listed, group_members)
         if offsets and kind != "share"
         else {},
     )
 
 
-def _members(
+def _describe_members(
     source: GroupSource, broker_id: int, name: str, kind: str
 ) -> tuple[GroupMember, ...]:
     key = _DESCRIBED_BY.get(kind, ApiKey.DESCRIBE_GROUPS)
@@ -225,16 +225,21 @@ def _members(
     (described,) = source.ask(broker_id, key, shape).groups
     if described.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return ()  # the group was deleted after the broker listed it
-    _check(described)
+    _raise_if_error(described)
     if kind == "streams":
         return tuple(
-            _member(each, _of_tasks(source, described.topology, each.assignment.active_tasks))
-            for each in described.members
+            _to_group_member(
+                member,
+                _task_partitions(source, described.topology, member.assignment.active_tasks),
+            )
+            for member in described.members
         )
-    return tuple(_member(each, _assigned(each)) for each in described.members)
+    return tuple(
+        _to_group_member(member, _assigned_partitions(member)) for member in described.members
+    )
 
 
-def _member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
+def _to_group_member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
     """Return a member; the field names differ between the group protocols."""
     instance_id = optional(member, "instance_id", None)
     return GroupMember(
@@ -246,62 +251,66 @@ def _member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
     )
 
 
-def _of_tasks(source: GroupSource, topology: Any, tasks: Iterable[Any]) -> list[TopicPartition]:
+def _task_partitions(
+    source: GroupSource, topology: Any, tasks: Iterable[Any]
+) -> list[TopicPartition]:
     """Return the partitions that tasks read, in each source topic that has such a partition."""
     topics = {
-        each.subtopology_id: (
-            *each.source_topics,
-            *(topic.name for topic in each.repartition_source_topics),
+        subtopology.subtopology_id: (
+            *subtopology.source_topics,
+            *(topic.name for topic in subtopology.repartition_source_topics),
         )
-        for each in topology.subtopologies
+        for subtopology in topology.subtopologies
     }
     return [
         TopicPartition(topic, number)
         for task in tasks
         for topic in topics[task.subtopology_id]
         for number in task.partitions
-        if number < len(source.spans(topic))
+        if number < len(source.offset_ranges(topic))
     ]
 
 
-def _assigned(member: Any) -> Iterator[TopicPartition]:
+def _assigned_partitions(member: Any) -> Iterator[TopicPartition]:
     if hasattr(member, "member_assignment"):
         # Clients of the classic protocol define the format of an assignment; it may be any bytes.
         read = read_assignment(member.member_assignment)
         given: Iterable[tuple[str, Sequence[int]]] = () if read is None else read.partitions
     else:
         topics = member.assignment.topic_partitions
-        given = [(each.topic_name, each.partitions) for each in topics]
+        given = [(entry.topic_name, entry.partitions) for entry in topics]
     for topic, numbers in given:
         for number in numbers:
             yield TopicPartition(topic, number)
 
 
-def _offsets(
+def _group_offsets(
     source: GroupSource, broker_id: int, listed: Any, members: Iterable[GroupMember]
 ) -> dict[TopicPartition, GroupOffset]:
     committed = committed_offsets(source, broker_id, listed.group_id)
-    read = [each for member in members for each in member.partitions]
-    topics = sorted({each.topic for each in (*committed, *read)})
-    spans = {topic: source.spans(topic) for topic in topics}
+    read = [partition for member in members for partition in member.partitions]
+    topics = sorted({partition.topic for partition in (*committed, *read)})
+    offset_ranges = {topic: source.offset_ranges(topic) for topic in topics}
     shown = {*committed, *read}
     if listed.protocol_type:
         # The group subscribes to topics, so it reads all of their partitions.
         shown |= {
             TopicPartition(topic, number)
             for topic in topics
-            for number in range(len(spans[topic]))
+            for number in range(len(offset_ranges[topic]))
         }
-    found = {}
+    offsets = {}
     for partition in sorted(shown):
-        own = spans[partition.topic]
+        own = offset_ranges[partition.topic]
         span = own[partition.partition] if partition.partition < len(own) else None
         offset, metadata = committed.get(partition, (None, ""))
-        found[partition] = _offset(offset, metadata, span)
-    return found
+        offsets[partition] = _offset_with_lag(offset, metadata, span)
+    return offsets
 
 
-def _offset(committed: int | None, metadata: str, span: tuple[int, int] | None) -> GroupOffset:
+def _offset_with_lag(
+    committed: int | None, metadata: str, span: tuple[int, int] | None
+) -> GroupOffset:
     if span is None:
         return GroupOffset(committed, metadata, None, None)
     start, end = span
@@ -327,17 +336,17 @@ def committed_offsets(
     (answer,) = optional(response, "groups", [response])
     if answer.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return {}  # the group was deleted after the broker listed it
-    _check(answer)
+    _raise_if_error(answer)
     committed = {}
     for topic in answer.topics:
         for entry in topic.partitions:
-            _check(entry)
+            _raise_if_error(entry)
             if entry.committed_offset >= 0:
                 partition = TopicPartition(topic.name, entry.partition_index)
                 committed[partition] = entry.committed_offset, entry.metadata or ""
     return committed
 
 
-def _check(answer: Any) -> None:
+def _raise_if_error(answer: Any) -> None:
     if answer.error_code != ErrorCode.NONE:
         raise KafkaError(ErrorCode(int(answer.error_code)))

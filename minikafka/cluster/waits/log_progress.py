@@ -82,7 +82,7 @@ class _Cursor:
         return chunk
 
 
-def _required(partition: TopicPartition, offsets: ReadableRange | None) -> ReadableRange:
+def _require_leader(partition: TopicPartition, offsets: ReadableRange | None) -> ReadableRange:
     if offsets is None:
         raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{partition} has no running leader")
     return offsets
@@ -137,7 +137,7 @@ class RecordsCondition:
         ]
 
     def _cursor(self, partition: TopicPartition, offsets: ReadableRange | None) -> _Cursor:
-        offsets = _required(partition, offsets)
+        offsets = _require_leader(partition, offsets)
         cursor = self._cursors.get(partition.partition)
         if cursor is None or cursor.offsets._replace(end=offsets.end) != offsets:
             return _Cursor(partition, offsets, offsets.start)
@@ -181,7 +181,7 @@ class RecordFinder:
         topic, number = partition
         if topic not in self._ranges:
             self._ranges[topic] = dict(enumerate(self._source.readable(topic)))
-        start, end, history = _required(partition, self._ranges[topic].get(number))
+        start, end, history = _require_leader(partition, self._ranges[topic].get(number))
         offset = start if committed is None else max(start, committed)
         search = self._searches.get(partition)
         if (
@@ -235,7 +235,7 @@ class RecordCounter:
         try:
             if topic not in self._ranges:
                 self._ranges[topic] = dict(enumerate(self._source.readable(topic)))
-            offsets = _required(partition, self._ranges[topic].get(number))
+            offsets = _require_leader(partition, self._ranges[topic].get(number))
             cursor = _Cursor(partition, offsets, offsets.start)
             while cursor.unread and self._left_bytes > 0:
                 self._left_bytes -= cursor.advance(self._source, _COUNT_BYTES).size_bytes

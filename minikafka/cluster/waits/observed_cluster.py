@@ -17,7 +17,7 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.fetched_records import without_aborted
-from minikafka.cluster.views.observe import ClusterView, unknown_topic
+from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.conditions import ReplicaSet
 from minikafka.cluster.waits.group_view import Group, committed_offsets, groups_at, read_group
 from minikafka.cluster.waits.log_progress import (
@@ -56,10 +56,10 @@ class ObservedCluster:
             self._view.node(coordinator)
         source = LocalGroups(self._view)
         brokers = sorted(self._view.nodes) if coordinator is None else [coordinator]
-        found = [
-            each for broker in brokers for each in groups_at(source, broker, members=members)
+        groups = [
+            group for broker in brokers for group in groups_at(source, broker, members=members)
         ]
-        return sorted(found, key=lambda group: group.name)
+        return sorted(groups, key=lambda group: group.name)
 
     def _require_coordinators(self) -> None:
         if OFFSETS_TOPIC in self._view.image().topics and None in self._view.leaders(
@@ -89,16 +89,21 @@ class ObservedCluster:
         readers = Counter(
             (member.client_id, partition)
             for broker in nodes
-            for each in groups_at(source, broker, offsets=False)
-            for member in each.members
-            if (each.name, member.member_id) in nodes[each.coordinator].broker.groups.connected
+            for listed in groups_at(source, broker, offsets=False)
+            for member in listed.members
+            if (listed.name, member.member_id)
+            in nodes[listed.coordinator].broker.groups.connected
             for partition in member.partitions
         )
         runner = nodes[group.coordinator].broker.groups.of(group.name)
         changed_ms = runner.changed_ms.get(name, -1)
         is_share = group.kind == "share"
         committed = {} if is_share else committed_offsets(source, group.coordinator, name)
-        own = [(each.client_id, place) for each in group.members for place in each.partitions]
+        own = [
+            (member.client_id, partition)
+            for member in group.members
+            for partition in member.partitions
+        ]
         return all(
             len(times[key]) >= readers[key] and max(times[key], default=-1) > changed_ms
             for key in own
@@ -124,7 +129,7 @@ class ObservedCluster:
     def readable(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         return [
-            None if leader is None else _readable(leader)
+            None if leader is None else _readable_range(leader)
             for leader in self._view.leaders(topic)
         ]
 
@@ -143,7 +148,7 @@ class ObservedCluster:
         """Yield the replicas of each partition of a topic, or of all topics."""
         image = self._view.image()
         if topic is not None and topic not in image.topics:
-            raise unknown_topic(topic, image)
+            raise unknown_topic_error(topic, image)
         # The controller removes a crashed broker from the ISR later.
         present = {
             n for n, node in self._view.nodes.items() if node.broker.lifecycle.is_unfenced
@@ -154,7 +159,7 @@ class ObservedCluster:
                 yield ReplicaSet(name, number, state.leader != NO_LEADER, state.replicas, isr)
 
 
-def _readable(leader: PartitionLeader) -> ReadableRange:
+def _readable_range(leader: PartitionLeader) -> ReadableRange:
     log = leader.log
     history = log.topic_id, leader.leader_epoch, log.compacted_to
     return ReadableRange(log.log_start_offset, log.last_stable_offset, history)
@@ -180,7 +185,7 @@ class LocalGroups:
         )
         result = REGISTERED[key].handler(request, context)
         if isinstance(result, CoroutineType):
-            result = _finished(result)
+            result = _run_without_waiting(result)
         return build_response(key, version, result)
 
     def group_coordinator(self, group_id: str) -> int | None:
@@ -199,23 +204,23 @@ class LocalGroups:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
         return leader
 
-    def spans(self, topic: str) -> Sequence[tuple[int, int] | None]:
+    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         if topic not in self._spans:
             known = topic in self._view.image().topics
             leaders = self._view.leaders(topic) if known else ()
-            self._spans[topic] = [_span(leader) for leader in leaders]
+            self._spans[topic] = [_offset_range(leader) for leader in leaders]
         return self._spans[topic]
 
 
-def _span(leader: PartitionLeader | None) -> tuple[int, int] | None:
+def _offset_range(leader: PartitionLeader | None) -> tuple[int, int] | None:
     # The high watermark of a new leader can be below that of the previous one (KIP-207).
     if leader is None or leader.log.high_watermark < leader.leader_epoch_start_offset:
         return None
     return leader.log.log_start_offset, leader.log.high_watermark
 
 
-def _finished(coroutine: CoroutineType[Any, Any, Any]) -> Any:
+def _run_without_waiting(coroutine: CoroutineType[Any, Any, Any]) -> Any:
     """Return the result of a coroutine that has nothing to wait for."""
     try:
         coroutine.send(None)

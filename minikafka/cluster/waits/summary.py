@@ -44,25 +44,28 @@ def summary(
         count: returns the number of records of a partition, or None without a leader.
         groups_error: the reason why `groups` may be incomplete.
     """
-    lines = _brokers(state)
+    lines = _format_brokers(state)
     if state.metadata_offset < 0:
         return "\n".join(lines)
     own = [topic for topic in state.topics.values() if not topic.internal]
     for topic in own:
-        lines += _topic(topic, count)
+        lines += _format_topic(topic, count)
     if not own:
         lines.append("no topics")
     if groups_error is not None:
         lines.append(f"groups may be missing: {groups_error}")
     for group in groups:
-        lines += _group(group)
+        lines += _format_group(group)
     lines += [
-        line for topic in state.topics.values() if topic.internal for line in _internal(topic)
+        line
+        for topic in state.topics.values()
+        if topic.internal
+        for line in _format_internal_topic(topic)
     ]
-    return "\n".join(map(printable, shortened(lines, LINES_MAX)))
+    return "\n".join(map(printable, truncate_lines(lines, LINES_MAX)))
 
 
-def shortened(lines: Sequence[str], lines_max: int) -> list[str]:
+def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
     """Return the lines, with the number of those that are left out if there are too many."""
     if len(lines) <= lines_max:
         return list(lines)
@@ -70,37 +73,45 @@ def shortened(lines: Sequence[str], lines_max: int) -> list[str]:
     return [*lines[:kept], f"… {len(lines) - kept} more lines"]
 
 
-def _brokers(state: Overview) -> list[str]:
-    up = [str(each.id) for each in state.brokers if each.condition == "up" and not each.fenced]
+def _format_brokers(state: Overview) -> list[str]:
+    up = [
+        str(broker.id)
+        for broker in state.brokers
+        if broker.condition == "up" and not broker.fenced
+    ]
     controller = "none" if state.controller is None else state.controller
     line = f"brokers up: {', '.join(up) or 'none'}; controller: {controller}"
-    for each in state.brokers:
-        if each.condition != "up":
-            line += f"; broker {each.id} is {each.condition}"
-        elif each.fenced:
-            line += f"; broker {each.id} is fenced"
+    for broker in state.brokers:
+        if broker.condition != "up":
+            line += f"; broker {broker.id} is {broker.condition}"
+        elif broker.fenced:
+            line += f"; broker {broker.id} is fenced"
     return [line]
 
 
-def _topic(topic: TopicState, count: CountRecords) -> list[str]:
-    records = {each.partition: count(topic.name, each.partition) for each in topic.partitions}
+def _format_topic(topic: TopicState, count: CountRecords) -> list[str]:
+    records = {
+        state.partition: count(topic.name, state.partition) for state in topic.partitions
+    }
 
-    def dull(each: PartitionState) -> tuple[bool, bool, int]:
-        in_sync = each.leader is not None and len(each.isr) == len(each.replicas)
-        return in_sync, records[each.partition] == RecordCount(0), each.partition
+    def display_priority(state: PartitionState) -> tuple[bool, bool, int]:
+        in_sync = state.leader is not None and len(state.isr) == len(state.replicas)
+        return in_sync, records[state.partition] == RecordCount(0), state.partition
 
     is_long = len(records) > _PARTITIONS_MAX
-    ranked = sorted(topic.partitions, key=dull)[_PARTITIONS_MAX - 1 :] if is_long else []
-    hidden = {each.partition for each in ranked}
-    shown = (each for each in topic.partitions if each.partition not in hidden)
-    lines = [_partition(each, records[each.partition]) for each in shown]
+    ranked = (
+        sorted(topic.partitions, key=display_priority)[_PARTITIONS_MAX - 1 :] if is_long else []
+    )
+    hidden = {state.partition for state in ranked}
+    shown = (state for state in topic.partitions if state.partition not in hidden)
+    lines = [_format_partition(state, records[state.partition]) for state in shown]
     if hidden:
-        others = _total([records[number] for number in sorted(hidden)])
+        others = _format_total([records[number] for number in sorted(hidden)])
         lines.append(f"{topic.name}: {len(hidden)} more partitions with {others}")
     return lines
 
 
-def _total(counts: Sequence[RecordCount | None]) -> str:
+def _format_total(counts: Sequence[RecordCount | None]) -> str:
     known = [count for count in counts if count is not None]
     if len(known) < len(counts):
         return "an unknown number of records"
@@ -108,17 +119,17 @@ def _total(counts: Sequence[RecordCount | None]) -> str:
     return str(RecordCount(sum(count.number for count in known), is_exact))
 
 
-def _partition(state: PartitionState, records: RecordCount | None) -> str:
+def _format_partition(state: PartitionState, records: RecordCount | None) -> str:
     leader = "none" if state.leader is None else state.leader
     isr = ",".join(map(str, sorted(state.isr)))
-    missing = [str(each) for each in state.replicas if each not in state.isr]
+    missing = [str(replica) for replica in state.replicas if replica not in state.isr]
     line = f"{state.topic}-{state.partition}: leader={leader} isr={isr}"
     if missing:
         line += f" (not in sync: {','.join(missing)})"
     return f"{line}, {'records unknown' if records is None else records}"
 
 
-def _group(group: Group) -> list[str]:
+def _format_group(group: Group) -> list[str]:
     lines = [str(group)]
     for member in group.members[:_MEMBERS_MAX]:
         read = ", ".join(map(str, member.partitions[:_PARTITIONS_MAX])) or "nothing"
@@ -130,14 +141,16 @@ def _group(group: Group) -> list[str]:
     return lines
 
 
-def _internal(topic: TopicState) -> list[str]:
+def _format_internal_topic(topic: TopicState) -> list[str]:
     """Return one line for an internal topic whose requests may fail."""
-    headless = sum(each.leader is None for each in topic.partitions)
+    leaderless = sum(state.leader is None for state in topic.partitions)
     needed = int(topic.config.get("min.insync.replicas", 1))
-    short = sum(len(each.isr) < needed for each in topic.partitions if each.leader is not None)
+    short = sum(
+        len(state.isr) < needed for state in topic.partitions if state.leader is not None
+    )
     problems = []
-    if headless:
-        problems.append(f"{headless} without a leader")
+    if leaderless:
+        problems.append(f"{leaderless} without a leader")
     if short:
         problems.append(f"{short} with fewer than {needed} replicas in sync")
     if not problems:
@@ -165,8 +178,10 @@ class SummarySource(Protocol):
 
 def failure_report(cluster: SummarySource) -> str:
     """Return the state of a cluster after a test has failed, in at most 40 lines."""
-    faults = shortened([f"fault rule: {each}" for each in _faults(cluster)], _FAULTS_MAX)
-    failed = [f"  {each!r}" for each in _last_failed(cluster.requests)]
+    faults = truncate_lines(
+        [f"fault rule: {rule}" for rule in _format_fault_rules(cluster)], _FAULTS_MAX
+    )
+    failed = [f"  {request!r}" for request in _last_failed_requests(cluster.requests)]
     if failed:
         failed.insert(0, "last requests that failed:")
     try:
@@ -174,27 +189,29 @@ def failure_report(cluster: SummarySource) -> str:
     except KafkaError as error:
         state = [f"topics and groups are unknown: {error}"]
     room = _LINES_MAX - len(faults) - len(failed)
-    return "\n".join(map(printable, [*faults, *shortened(state, room), *failed]))
+    return "\n".join(map(printable, [*faults, *truncate_lines(state, room), *failed]))
 
 
-def _faults(cluster: SummarySource) -> Iterator[str]:
-    for each in cluster.faults:
-        fired = "once" if each.fired == 1 else f"{each.fired} times"
-        yield f"{each.rule!r}, applied {fired}"
+def _format_fault_rules(cluster: SummarySource) -> Iterator[str]:
+    for fault in cluster.faults:
+        fired = "once" if fault.fired == 1 else f"{fault.fired} times"
+        yield f"{fault.rule!r}, applied {fired}"
 
 
-def _last_failed(requests: RequestLog) -> Iterable[RecordedRequest]:
+def _last_failed_requests(requests: RequestLog) -> Iterable[RecordedRequest]:
     """Return the newest requests with an error, oldest first.
 
     A refused client connects again and again, so each reason for a close appears once.
     """
-    found: dict[object, RecordedRequest] = {}
-    for each in filter(_failed, reversed(requests[-_EXAMINED_MAX:])):
-        found.setdefault(each if each.closed is None else (each.client_id, each.closed), each)
-        if len(found) == _REQUESTS_MAX:
+    failures: dict[object, RecordedRequest] = {}
+    for request in filter(_has_failed, reversed(requests[-_EXAMINED_MAX:])):
+        failures.setdefault(
+            request if request.closed is None else (request.client_id, request.closed), request
+        )
+        if len(failures) == _REQUESTS_MAX:
             break
-    return reversed(found.values())
+    return reversed(failures.values())
 
 
-def _failed(request: RecordedRequest) -> bool:
+def _has_failed(request: RecordedRequest) -> bool:
     return bool(request.faults or request.closed) or not _USUAL.issuperset(request.errors)

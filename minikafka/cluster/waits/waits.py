@@ -13,7 +13,7 @@ from minikafka.cluster.waits.conditions import (
     all_in_sync,
     group_has_consumed,
     group_has_members,
-    holds,
+    predicate_condition,
 )
 from minikafka.core.base.arguments import checks_arguments
 
@@ -81,7 +81,7 @@ class Waits:
         """
         state = self._observed.summary(self._overview())
         watch = self._brokers.watch
-        blocked = None if watch is None else watch.blocked()
+        blocked = None if watch is None else watch.describe_longest_block()
         return state if blocked is None else f"{blocked}\n{state}"
 
     async def wait_until(
@@ -101,7 +101,7 @@ class Waits:
         Raises:
             TimeoutError: `predicate()` was still false; the message shows topics and groups.
         """
-        await self._wait_for(holds(predicate), timeout)
+        await self._wait_for(predicate_condition(predicate), timeout)
 
     async def wait_for_group(
         self, name: str, members: int = 1, timeout: float | None = None
@@ -125,13 +125,13 @@ class Waits:
         """
         now = self._brokers.hosting.time.time
         observed = self._observed
-        deadline = now() + self.seconds(timeout)
+        deadline = now() + self.timeout_or_default(timeout)
         unstable = group_has_members(observed, name, members)
         await self._wait_for(unstable, timeout, _GROUP_REST_S)
-        ready = holds(lambda: observed.has_positions(name, members))
+        ready = predicate_condition(lambda: observed.has_positions(name, members))
         try:
             await self._wait_for(
-                ready, min(self.seconds(None) / 2, deadline - now()), _GROUP_REST_S
+                ready, min(self.timeout_or_default(None) / 2, deadline - now()), _GROUP_REST_S
             )
         except TimeoutError:
             logger.warning(
@@ -203,11 +203,11 @@ class Waits:
         countdown.update()
         await self._changes.before_next_check(attempts, self._brokers.hosting.time)
 
-    def countdown(self, seconds: float) -> Countdown:
+    def start_countdown(self, seconds: float) -> Countdown:
         """Start the countdown of a wait in another thread."""
         return Countdown(self._brokers.hosting.time, seconds)
 
-    def seconds(self, timeout: float | None) -> float:
+    def timeout_or_default(self, timeout: float | None) -> float:
         """Return the timeout of a wait; the default is long enough for a failover."""
         if timeout is not None:
             return timeout
@@ -219,7 +219,7 @@ class Waits:
     ) -> None:
         await self._changes.wait_until(
             condition,
-            self.seconds(timeout),
+            self.timeout_or_default(timeout),
             self.summary,
             self._brokers.hosting.time,
             rest_min_s,

@@ -269,7 +269,7 @@ class ConsumerProtocolClient(GroupClient):
 
     async def _prepare(self) -> None:
         """Wait for the ids of all topics, because heartbeats identify topics by id."""
-        await self._leaders.learn(self._draws)
+        await self._leaders.refresh_until_known(self._draws)
 
     # --- heartbeats ------------------------------------------------------------------------
 
@@ -330,7 +330,7 @@ class ConsumerProtocolClient(GroupClient):
                 self._leaders.forget()
                 await backoff.wait()
             else:
-                backoff.over()
+                backoff.reset()
 
     async def _read(self) -> None:
         lives = self._lives

@@ -61,7 +61,7 @@ class Heartbeats:
                 code = ErrorCode.COORDINATOR_NOT_AVAILABLE
             if code is ErrorCode.NONE:
                 sends_all_fields = False
-                backoff.over()
+                backoff.reset()
                 self.on_response(answer)
                 await self._until_due(answer.heartbeat_interval.total_seconds())
                 continue

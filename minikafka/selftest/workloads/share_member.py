@@ -75,7 +75,7 @@ class ShareGroupClient(GroupClient):
         Cancellation: the member stops without leaving the group.
         """
         self._groups.simulation.invariants.model.shares.outspoken[self._plan.name] = None
-        await self._leaders.learn(self._draws)
+        await self._leaders.refresh_until_known(self._draws)
         await self._prepare()
         beating = asyncio.get_running_loop().create_task(self._heartbeats.run())
         try:
@@ -155,7 +155,7 @@ class ShareGroupClient(GroupClient):
                 self._leaders.forget()
                 await backoff.wait()
             else:
-                backoff.over()
+                backoff.reset()
 
     async def _read(self) -> None:
         """End sessions with unassigned or moved partitions, then read from the next leader."""

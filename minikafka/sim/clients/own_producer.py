@@ -106,7 +106,7 @@ class OwnProducer:
 
     async def begin(self, timeout_ms: int) -> None:
         """Initialize the transactional id; raises KafkaError, ConnectionLost."""
-        await self._leaders.learn(self._draws)
+        await self._leaders.refresh_until_known(self._draws)
         shape = {
             "transactional_id": self._name,
             "transaction_timeout": timeout_ms,

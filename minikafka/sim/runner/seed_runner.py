@@ -92,7 +92,7 @@ def _check_answer(job: Job, line: bytes) -> None:
 
 def _death(code: int) -> WorkerFailed:
     return WorkerFailed(
-        f"the worker died: {system.how_it_ended(code).removeprefix('killed by ')}"
+        f"the worker died: {system.describe_exit_code(code).removeprefix('killed by ')}"
     )
 
 

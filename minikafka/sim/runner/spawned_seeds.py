@@ -54,7 +54,7 @@ class SpawnedSeed:
             stdout=subprocess.PIPE,
             stderr=2,
             env=order["environment"],
-            **system.detached(),
+            **system.detached_options(),
         )
         self._reader = threading.Thread(
             target=self._read, args=(order, asked, on_end), daemon=True

@@ -44,7 +44,7 @@ sets the other variables itself.
 
 def main() -> None:
     """Import the modules in `argv`, prepare the simulator, and fork until the runner ends."""
-    system.fix_addresses()
+    system.disable_address_randomization()
     faulthandler.enable()
     control = socket.socket(fileno=int(sys.argv[1]))
     control.set_inheritable(False)

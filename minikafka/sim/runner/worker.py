@@ -192,7 +192,7 @@ def timeout_report(seed: int) -> Report:
 
 def crash_report(seed: int, code: int) -> Report:
     """Return the report of a seed whose process has ended without a report."""
-    text = f"the process ended without a report: {system.how_it_ended(code)}"
+    text = f"the process ended without a report: {system.describe_exit_code(code)}"
     return Report(seed, violations=["crash"], text=text)
 
 

@@ -8,8 +8,8 @@ from collections.abc import Callable
 import pytest
 
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.polling import Changes, Pace, waited_in_loop
-from minikafka.cluster.waits.conditions import holds
+from minikafka.cluster.polling import Changes, Pace, add_blocked_loop_hint
+from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 
@@ -19,17 +19,19 @@ def unused() -> str:
 
 
 async def test_wait_returns_at_once_if_the_condition_holds() -> None:
-    await Changes().wait_until(holds(lambda: True), 0.0, unused)
+    await Changes().wait_until(predicate_condition(lambda: True), 0.0, unused)
 
 
 async def test_change_wakes_the_waiter_in_the_same_turn() -> None:
     """After a change the predicate is asked again without any time passing."""
     changes, seen = Changes(), [False]
     loop = asyncio.get_running_loop()
-    task = loop.create_task(changes.wait_until(holds(lambda: seen[0]), 5.0, unused))
+    task = loop.create_task(
+        changes.wait_until(predicate_condition(lambda: seen[0]), 5.0, unused)
+    )
     await asyncio.sleep(0)
     seen[0] = True
-    changes.note()
+    changes.notify()
     await asyncio.sleep(0)
     await asyncio.sleep(0)
     assert task.done()
@@ -40,13 +42,15 @@ async def test_change_wakes_the_waiter_in_the_same_turn() -> None:
 async def test_condition_is_polled_even_without_a_cluster_change() -> None:
     seen: list[int] = []
     asyncio.get_running_loop().call_soon(seen.append, 1)
-    await Changes().wait_until(holds(lambda: bool(seen)), 5.0, unused)
+    await Changes().wait_until(predicate_condition(lambda: bool(seen)), 5.0, unused)
 
 
 @pytest.mark.realtime
 async def test_timeout_message_includes_the_cluster_state() -> None:
     with pytest.raises(TimeoutError, match=r"after 0\.02 s(.|\n)*leader=none"):
-        await Changes().wait_until(holds(lambda: False), 0.02, lambda: "orders-0: leader=none")
+        await Changes().wait_until(
+            predicate_condition(lambda: False), 0.02, lambda: "orders-0: leader=none"
+        )
 
 
 def failing(*errors: Exception) -> Callable[[], bool]:
@@ -70,13 +74,13 @@ async def test_retriable_error_does_not_end_the_wait() -> None:
         KafkaError(ErrorCode.BROKER_NOT_AVAILABLE),
         ConnectionLost("closed"),
     )
-    await Changes().wait_until(holds(condition), 5.0, unused)
+    await Changes().wait_until(predicate_condition(condition), 5.0, unused)
 
 
 async def test_non_retriable_error_ends_the_wait() -> None:
     for error in (KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED), ZeroDivisionError()):
         with pytest.raises(type(error)):
-            await Changes().wait_until(holds(failing(error)), 5.0, unused)
+            await Changes().wait_until(predicate_condition(failing(error)), 5.0, unused)
 
 
 async def test_failure_names_the_last_error() -> None:
@@ -86,7 +90,7 @@ async def test_failure_names_the_last_error() -> None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic 'order'")
 
     with pytest.raises(TimeoutError, match="there is no topic 'order'"):
-        await Changes().wait_until(holds(condition), 0.0, lambda: "state")
+        await Changes().wait_until(predicate_condition(condition), 0.0, lambda: "state")
 
 
 async def test_async_predicate_is_refused() -> None:
@@ -96,13 +100,13 @@ async def test_async_predicate_is_refused() -> None:
         return False
 
     with pytest.raises(TypeError, match="plain function"):
-        await Changes().wait_until(holds(condition), 5.0, unused)  # type: ignore[arg-type]
+        await Changes().wait_until(predicate_condition(condition), 5.0, unused)  # type: ignore[arg-type]
 
 
 async def test_blocking_wait_in_an_event_loop_names_the_cause() -> None:
     """The loop's own tasks stood still, which the user cannot see otherwise."""
     error = TimeoutError("timed out after 1 s: no records\norders-0: leader=1")
-    first, cause, *rest = str(waited_in_loop(error)).splitlines()
+    first, cause, *rest = str(add_blocked_loop_hint(error)).splitlines()
     assert first == "timed out after 1 s: no records"
     assert "event loop" in cause
     assert "async_kafka" in cause
@@ -112,7 +116,7 @@ async def test_blocking_wait_in_an_event_loop_names_the_cause() -> None:
 def test_blocking_wait_elsewhere_keeps_its_message() -> None:
     """Without an event loop in this thread there is nothing to add."""
     error = TimeoutError("timed out after 1 s: no records")
-    assert waited_in_loop(error) is error
+    assert add_blocked_loop_hint(error) is error
 
 
 async def test_cancelled_waiter_is_forgotten() -> None:

@@ -54,7 +54,7 @@ async def test_broker_advertises_a_reachable_inter_broker_address(
         node_id, {1: ("voter", 9193)}, ("10.0.0.5", 0), broker_listen=broker_listen
     )
     broker = StandaloneBroker(options)
-    assert broker.node._place.advertised_to_brokers == told
+    assert broker.node._location.advertised_to_brokers == told
     await broker.stop()
 
 
@@ -146,8 +146,8 @@ async def test_registration_error_is_reported() -> None:
     stranger = StandaloneBroker(options)
     await stranger.start()
     deadline = asyncio.get_running_loop().time() + PATIENCE_S
-    while "INCONSISTENT_CLUSTER_ID" not in stranger.why:
-        assert asyncio.get_running_loop().time() < deadline, stranger.why
+    while "INCONSISTENT_CLUSTER_ID" not in stranger.registration_problem:
+        assert asyncio.get_running_loop().time() < deadline, stranger.registration_problem
         with pytest.raises(TimeoutError, match=r"not registered within 0\.2 s"):
             await stranger.ready()
     await stranger.stop()

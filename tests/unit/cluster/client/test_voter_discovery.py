@@ -29,7 +29,7 @@ async def test_servers_are_asked_until_one_knows_the_voters(
             raise found
         return found
 
-    monkeypatch.setattr(voter_discovery, "_voters_at", answer)
+    monkeypatch.setattr(voter_discovery, "_ask_for_voters", answer)
     assert await find_voters([("a", 1), ("b", 2)], 30) == VOTERS
     assert asked == [("a", 1), ("b", 2)] * 2
 

@@ -20,7 +20,7 @@ def told(config: dict[str, str], *arguments: object, brokers: int = 1) -> list[l
     return [
         [
             f"{each.host}:{each.port} {each.advertised.host}:{each.advertised.port}"
-            for each in found.of(broker)
+            for each in found.for_broker(broker)
         ]
         for broker in range(1, brokers + 1)
     ]
@@ -66,7 +66,7 @@ def test_ports_of_close_listeners_do_not_collide(second: int, brokers: int, step
     config = {"listeners": f"PLAINTEXT://:9092,EXTERNAL://:{second}"} | PROTOCOLS
     found = listeners_of(BrokerConfig.parse(1, config), brokers)
     assert found.step == step
-    ports = [each.port for broker in range(1, brokers + 1) for each in found.of(broker)]
+    ports = [each.port for broker in range(1, brokers + 1) for each in found.for_broker(broker)]
     assert len(ports) == len(set(ports)) == 2 * brokers
 
 

@@ -33,7 +33,7 @@ def node(transport: Transport = "memory", port: int = 0) -> Node:
         cluster_id="AAAAAAAAAAAAAAAAAAAAAQ",
         voters=static_voters((1,)),
         seeds=Seeds("node"),
-        place=BrokerLocation(
+        location=BrokerLocation(
             listeners=(ClientListener(HOST, port),),
             network=Network(loop, transport),
             storage=MemoryStorage(),
@@ -56,7 +56,7 @@ async def test_started_node_answers_and_is_unfenced() -> None:
     """The port is the bound one, and the broker registers by itself."""
     broker = node()
     await broker.start()
-    await broker.ready(asyncio.get_running_loop().time() + PATIENCE_S)
+    await broker.wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
     assert broker.port > 0
     assert await ask(broker.port, API_VERSIONS_V0) == b"\0\0\0\x07"
     assert broker.broker.image.is_active(1)
@@ -69,7 +69,7 @@ async def test_started_node_answers_and_is_unfenced() -> None:
 async def test_client_listener_rejects_inter_broker_requests(transport: Transport) -> None:
     broker = node(transport)
     await broker.start()
-    await broker.ready(asyncio.get_running_loop().time() + PATIENCE_S)
+    await broker.wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
     assert await ask(broker.port, ALTER_PARTITION_V3) == b""
     assert await ask(broker.port, API_VERSIONS_V0) == b"\0\0\0\x07"
     await broker.stop()
@@ -79,14 +79,14 @@ async def test_ready_times_out_after_its_deadline() -> None:
     broker = node()
     await broker.start()
     with pytest.raises(TimeoutError, match="broker 1"):
-        await broker.ready(asyncio.get_running_loop().time() - 1)
+        await broker.wait_until_ready(asyncio.get_running_loop().time() - 1)
     await broker.stop()
 
 
 async def test_node_can_be_stopped_after_a_failed_start() -> None:
     first = node()
     await first.start()
-    await first.ready(asyncio.get_running_loop().time() + PATIENCE_S)
+    await first.wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
     second = node(port=first.port)
     with pytest.raises(OSError, match="in use"):
         await second.start()
@@ -101,7 +101,7 @@ async def test_clients_are_refused_until_the_broker_is_unfenced() -> None:
     await broker.start()
     with pytest.raises(ConnectionRefusedError):
         await ask(broker.port, API_VERSIONS_V0)
-    await broker.ready(asyncio.get_running_loop().time() + PATIENCE_S)
+    await broker.wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
     assert await ask(broker.port, API_VERSIONS_V0) == b"\0\0\0\x07"
     await broker.stop()
 
@@ -114,9 +114,9 @@ async def test_node_reports_a_port_taken_before_it_could_listen() -> None:
     await first.start()
     second = node(port=first.port)
     await second.start()
-    await first.ready(loop.time() + PATIENCE_S)
+    await first.wait_until_ready(loop.time() + PATIENCE_S)
     with pytest.raises(OSError, match="in use"):
-        await second.ready(loop.time() + PATIENCE_S)
+        await second.wait_until_ready(loop.time() + PATIENCE_S)
     await second.stop()
     await first.stop()
     assert told == ["broker 1 cannot accept clients"]

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka import Cluster, ConfigError
 from minikafka.cluster.client.client_security import ClientSecurity
-from minikafka.cluster.security.config_providers import with_provided
+from minikafka.cluster.security.config_providers import resolve_placeholders
 from minikafka.core.security.sasl.login_modules import PLAIN_MODULE
 from tests.support.signed_tokens import accepts_password
 
@@ -29,7 +29,7 @@ def filled(text: str, folder: Path) -> str:
     (folder / "pw").write_text("whole\n")
     config = PROVIDERS | {"config.providers.dir.param.allowed.paths": str(folder)}
     config["x"] = text.replace("DIR", str(folder))
-    return with_provided(config, {"PW": "${env:PW}", "HOME": "h"}, lambda _: True)["x"]
+    return resolve_placeholders(config, {"PW": "${env:PW}", "HOME": "h"}, lambda _: True)["x"]
 
 
 def test_env_file_and_directory_providers_resolve_placeholders(tmp_path: Path) -> None:

@@ -41,10 +41,10 @@ def test_call_between_two_runs_of_the_loop_is_named() -> None:
     """The loop does not run during a synchronous fixture that uses `async_kafka`."""
     loop = asyncio.SelectorEventLoop()
     watch = LoopWatch(loop)
-    block_until(lambda: "time.sleep(0.1)" in (watch.blocked() or ""))
+    block_until(lambda: "time.sleep(0.1)" in (watch.describe_longest_block() or ""))
     watch.close()
     loop.close()
-    assert "needs the fixture `kafka`" in watch.blocked()
+    assert "needs the fixture `kafka`" in watch.describe_longest_block()
 
 
 def test_callback_of_a_library_is_not_blamed_on_the_test() -> None:
@@ -57,7 +57,7 @@ def test_callback_of_a_library_is_not_blamed_on_the_test() -> None:
     loop.run_forever()
     made[0].close()
     loop.close()
-    assert "run_forever" not in (made[0].blocked() or "")
+    assert "run_forever" not in (made[0].describe_longest_block() or "")
 
 
 def test_timers_run_while_the_time_is_frozen_and_afterwards() -> None:
