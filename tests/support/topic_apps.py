@@ -21,7 +21,7 @@ async def _work(bootstrap: str, replicas: int, **configs: str) -> None:
     await admin.start()
     try:
         topic = NewTopic("invoices", 1, replicas, topic_configs=configs)
-        await admin.create_topics([topic])
+        await admin.create_topics(new_topics=[topic])
     finally:
         await admin.close()
     await commits_after(bootstrap)

@@ -221,9 +221,14 @@ class ClientCalls:
     # --- topics ------------------------------------------------------------------------------
 
     async def _intercept_create_topics(
-        self, original: Any, client: Any, topics: Iterable[NewTopic], *args: Any, **options: Any
+        self,
+        original: Any,
+        client: Any,
+        new_topics: Iterable[NewTopic],
+        *args: Any,
+        **options: Any,
     ) -> Any:
-        topics = list(topics)
+        topics = list(new_topics)
         self._recorder.usage.created |= {
             topic.name: new_topic_durability_settings(topic) for topic in topics
         }
