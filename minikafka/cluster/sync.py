@@ -209,6 +209,8 @@ class Cluster(Blocking):
             self.summary,
             lambda: self._thread.called_s,
         )
+        record_cache = self._cluster._view.record_cache
+        self._thread.call(record_cache.begin_wait)
         try:
             while not attempts.succeeded():
                 self._thread.run(self._cluster._waits.before_next_check(attempts, countdown))
@@ -218,6 +220,7 @@ class Cluster(Blocking):
         finally:
             if self._thread.running:
                 self._thread.call(countdown.cancel)
+                self._thread.call(record_cache.end_wait)
 
     # These run in the caller's thread, on `_parts`.
     client_settings = AsyncCluster.client_settings

@@ -59,6 +59,42 @@ async def test_wait_for_records_reads_each_batch_once(kafka, observer, reads):
 
 
 @pytest.mark.kafka(topics=["orders"])
+@pytest.mark.parametrize("is_blocking", [True, False])
+async def test_wait_until_decodes_each_batch_once_and_then_releases_it(
+    kafka, async_kafka, is_blocking
+):
+    cluster = kafka if is_blocking else async_kafka
+    kafka.produce("orders", "a")
+    await async_kafka.produce("orders", "a")
+    seen = []
+
+    def has_read_twice():
+        seen.extend(cluster.records("orders"))
+        return len(seen) == 2
+
+    if is_blocking:
+        kafka.wait_until(has_read_twice)
+    else:
+        await async_kafka.wait_until(has_read_twice)
+    assert seen[0] is seen[1]
+    assert cluster.records("orders")[0] is not seen[0]
+
+
+def test_predicate_sees_records_that_replace_others_at_the_same_offset(kafka):
+    seen = []
+
+    def recreate_topic():
+        kafka.create_topic("orders")
+        kafka.produce("orders", str(len(seen)))
+        seen.extend(record.value for record in kafka.records("orders"))
+        kafka.delete_topic("orders")
+        return len(seen) == 2
+
+    kafka.wait_until(recreate_topic)
+    assert seen == [b"0", b"1"]
+
+
+@pytest.mark.kafka(topics=["orders"])
 def test_wait_consumed_reads_once_from_the_committed_offset(
     kafka, observer, reads, monkeypatch
 ):

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.partition import Partition
 from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.views.record_cache import RecordCache
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
@@ -68,6 +69,7 @@ class ClusterView:
         are_connected: Callable[[int, int], bool] = lambda a, b: True,
     ) -> None:
         self.nodes = nodes
+        self.record_cache = RecordCache()
         self._are_connected = are_connected
 
     def node(self, broker: int) -> Node:
@@ -171,7 +173,7 @@ class ClusterView:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
         """
-        from minikafka.cluster.views.fetched_records import consumer_records, parse_isolation
+        from minikafka.cluster.views.fetched_records import parse_isolation
         from minikafka.cluster.views.replica_reading import readable_batches
 
         isolation = parse_isolation(isolation)
@@ -184,8 +186,8 @@ class ClusterView:
                 raise KafkaError(
                     ErrorCode.LEADER_NOT_AVAILABLE, f"{topic_partition} has no running leader"
                 )
-            for batch in readable_batches(log, isolation):
-                records += consumer_records(topic_partition, batch, log.log_start_offset)
+            batches = readable_batches(log, isolation)
+            records += self.record_cache.decode(topic_partition, batches, log.log_start_offset)
         return records
 
     def committed_everywhere(self, topic: str) -> Callable[[], bool]:

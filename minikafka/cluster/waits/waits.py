@@ -101,7 +101,11 @@ class Waits:
         Raises:
             TimeoutError: `predicate()` was still false; the message shows topics and groups.
         """
-        await self._wait_for(predicate_condition(predicate), timeout)
+        self._view.record_cache.begin_wait()
+        try:
+            await self._wait_for(predicate_condition(predicate), timeout)
+        finally:
+            self._view.record_cache.end_wait()
 
     async def wait_for_group(
         self, name: str, members: int = 1, timeout: float | None = None
