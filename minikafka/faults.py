@@ -100,7 +100,7 @@ class Fault(Struct, frozen=True):
         needs_simulation: True if a cluster on sockets does not have the fault.
         needs_sockets: True if a simulation does not have the fault.
         path: the beginning of its HTTP route.
-        repair: the name of the fault that ends it; None if it does not last.
+        repair: the name of the method that undoes it; None if there is nothing to undo.
     """
 
     name: ClassVar[str]
@@ -328,7 +328,7 @@ class ClockSkew(BrokerFault, frozen=True):
 
 
 class Busy(BrokerFault, frozen=True):
-    """Let a part of the callbacks of a process take time."""
+    """Slow down a fraction of a process's callbacks."""
 
     name = "busy"
     needs_simulation = True
@@ -340,7 +340,7 @@ class Busy(BrokerFault, frozen=True):
 
 
 class Signal(BrokerFault, frozen=True):
-    """Run the handler of a process for a signal."""
+    """Run a process's signal handler."""
 
     name = "signal"
     needs_simulation = True
@@ -362,7 +362,7 @@ class BrokerEvent(BrokerFault, frozen=True):
 
 
 class Exit(BrokerEvent, frozen=True):
-    """A broker ended its own process: after a shutdown, or because of a failed disk."""
+    """A broker's process exited: after a shutdown, or because of a failed disk."""
 
     name = "exit"
 
@@ -547,7 +547,7 @@ class Heal(LinkFault, frozen=True):
 
 
 class Reconnect(_Between, frozen=True):
-    """End the cuts between some hosts; delays stay."""
+    """Restore the cut links between hosts, but keep their delays."""
 
     name = "reconnect"
     needs_simulation = True
@@ -673,7 +673,9 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
     times: int | None = None
 
     def __str__(self) -> str:
-        which = "" if self.times is None else f" {self.times} request{'s' * (self.times > 1)}"
+        which = ""
+        if self.times is not None:
+            which = f" {self.times} request{'s' if self.times > 1 else ''}"
         status = "" if self.status is None else f" with status {self.status}"
         delay = "" if self.delay is None else f" after {_format_seconds(self.delay)}"
         return f"the schema registry began to answer{which}{status}{delay}"
@@ -701,7 +703,7 @@ class DiskFault(BrokerFault, frozen=True):
 
 
 class FailNext(DiskFault, frozen=True):
-    """Let the next call of an operation fail."""
+    """Make the next call of a disk operation fail."""
 
     name = "fail_next"
     operation: str
@@ -712,7 +714,7 @@ class FailNext(DiskFault, frozen=True):
 
 
 class SlowFsync(DiskFault, frozen=True):
-    """Let each fsync take time."""
+    """Delay each fsync."""
 
     name = "slow_fsync"
     least: float
@@ -723,7 +725,7 @@ class SlowFsync(DiskFault, frozen=True):
 
 
 class Mend(DiskFault, frozen=True):
-    """End the failures and delays of a disk."""
+    """Remove a disk's failures and delays."""
 
     name = "mend"
 
@@ -779,7 +781,7 @@ class PutFile(DiskFault, frozen=True):
 
 
 class TopicChange(Fault, frozen=True):
-    """A change of a topic. It is no fault, but a shrunk run repeats it with the faults."""
+    """A change of a topic. It is not a fault, but a shrunk run repeats it with the faults."""
 
     needs_simulation = True
     topic: str
@@ -845,7 +847,7 @@ def named(endpoints: Iterable[Endpoint]) -> str:
     brokers = sorted(endpoint for endpoint in given if not isinstance(endpoint, str))
     words = [endpoint for endpoint in given if isinstance(endpoint, str)]
     if brokers:
-        words.insert(0, f"broker{'s' * (len(brokers) > 1)} {listed(brokers)}")
+        words.insert(0, f"broker{'s' if len(brokers) > 1 else ''} {listed(brokers)}")
     return listed(words)
 
 

@@ -274,7 +274,7 @@ def _read_client_settings(text: str) -> dict[str, str]:
 
 
 def _check_output_file(text: str) -> str:
-    """Check the file before the runs, not after them."""
+    """Validate an output path now, so that a long run does not fail at its end."""
     if Path(text).is_dir() or not Path(text).parent.is_dir():
         raise ArgumentTypeError(f"must be a file in an existing directory, not {text!r}")
     return text

@@ -138,7 +138,7 @@ def set_alarm(
 
 
 def describe_exit_code(code: int) -> str:
-    """Return words for the exit code of a process, which is negative for a signal."""
+    """Describe the exit code of a process, which is negative for a signal."""
     with suppress(ValueError):
         return f"killed by {signal.Signals(-code).name}"
     return f"exit code {code}"
@@ -184,7 +184,7 @@ def quote_for_shell(value: str, before: str) -> str:
 def _open_quote(line: str) -> str:
     """Return the quote that is open at the end of a line of the shell, or an empty string."""
     if IS_WINDOWS:
-        return '"' * (line.count('"') % 2)
+        return '"' if line.count('"') % 2 else ""
     opened = [""]
     characters = iter(line)
     previous = ""
@@ -215,7 +215,7 @@ def delete_command(files: Iterable[str]) -> str:
 
 
 def split_command(line: str) -> list[str]:
-    """Return the words of a line. On Windows a backslash is a part of a path, and no escape.
+    """Return the words of a line. On Windows a backslash is part of a path, not an escape.
 
     Raises:
         ValueError: a quote is not closed.
@@ -321,7 +321,7 @@ class ProcessFamily:
 
     @staticmethod
     def ignore_exited() -> suppress:
-        """Return a context that ignores the errors of a process that has ended or is closed to us.
+        """Return a context that ignores the errors of a process that has exited or is inaccessible.
 
         On Windows and macOS psutil also raises plain `OSError` for a process that is ending.
         """
@@ -388,7 +388,7 @@ class ProcessFamily:
             self._foreign.add(process.pid)
 
     def send_signal(self, number: int) -> None:
-        """Pass a signal that this process has got on to the first process.
+        """Forward a signal that this process received to the command's first process.
 
         On Windows the console has already sent Ctrl-C and Ctrl-Break to all of its processes.
         """

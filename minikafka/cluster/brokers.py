@@ -45,8 +45,8 @@ class Brokers:
         data: the folder for their files; None keeps the logs in memory.
 
     Attributes:
-        ids: of all brokers, running or not.
-        first_ids: of the brokers in `addresses`.
+        ids: the ids of all brokers, running or not.
+        first_ids: the ids of the brokers in `addresses`.
         files: the hosting of a cluster with `data`, from its start on.
         nodes: the running brokers by id.
         starts: how often each broker was started.
@@ -125,7 +125,7 @@ class Brokers:
             self._hosting.attach(self.nodes, self.start_node, self.on_fault)
 
     def choose_voters(self, given: int | None) -> None:
-        """Choose so many first voters, or take them and the brokers from `data`."""
+        """Choose the initial voters. A stored cluster keeps its own voters and brokers."""
         count = given or (3 if len(self.ids) >= 3 else 1)
         if self.files is None:
             disks = {broker: self.hosting.directory_id(broker) for broker in self.ids[:count]}
@@ -191,7 +191,7 @@ class Brokers:
         return self._hosting is None or self._hosting.are_connected(a, b)
 
     async def start_node(self, broker: int, former: Node | None = None) -> Node:
-        """Start a process of a broker, in a new node or in one after its `kill_broker`."""
+        """Start a broker in a new node, or in `former` after `former.kill_broker()`."""
         config = self.configs[broker]
         seeds = self.next_seeds(broker)
         self.starts[broker] = self.starts.get(broker, 0) + 1
@@ -224,7 +224,7 @@ class Brokers:
                 await node.admit_clients()
 
     def publish_addresses(self) -> None:
-        """Set `addresses` to the present ones of the brokers with which the cluster began."""
+        """Update `addresses` with the current addresses of the cluster's initial brokers."""
         by_listener: dict[str, list[str]] = {}
         for broker in self.first_ids:
             for listener in self.bound_listeners[broker]:

@@ -80,34 +80,34 @@ class AsyncCluster:
             first broker is the first controller.
         config: broker configs by Kafka's names, for all brokers, for example
             {"min.insync.replicas": 2}. Names that Kafka does not define have no effect and
-            cause a `ConfigWarning`. `listeners` and `advertised.listeners` have the ports of
-            broker 1; each further broker uses the next ports.
+            cause a `ConfigWarning`. `listeners` and `advertised.listeners` set the ports of broker
+            1; each further broker uses the next ports.
         host: address on which the brokers listen; "" or "::" for all interfaces, IPv4 and IPv6.
             The default is the one in `listeners`, or 127.0.0.1.
-        port: of the first broker; the others count up. 0 picks free ports. The default is the one
-            in `listeners`, or 0. With `host` or `port`, brokers have one listener only, unless a
-            listener has TLS or SASL.
+        port: the first broker's port; the others use the next ports. 0 picks free ports. The
+            default is the one in `listeners`, or 0. With `host` or `port`, brokers have one
+            listener only, unless a listener has TLS or SASL.
         racks: `broker.rack` of each broker, in order of the ids.
         seed: makes ids and random choices repeatable. Without it, every cluster has new ids.
         transport: how brokers reach each other: "memory" passes objects, "tcp" uses sockets.
-        advertised_host: address that clients get for the brokers. The default is the one in
+        advertised_host: the host that brokers advertise to clients. The default is the one in
             `advertised.listeners`, or `host`, or localhost if `host` means all interfaces.
         hosting: where the brokers run; the simulator passes its own.
         voters: number of brokers that vote in the metadata quorum, starting with broker 1. The
             default is 3, or 1 for fewer than 3 brokers. The other brokers are observers.
-        version: release of Apache Kafka whose APIs, versions and features the brokers have, for
+        version: the Apache Kafka release to emulate, for
             example "3.9". The default is the newest one.
         import_from: log directories of Apache Kafka, or directories of partitions, such as
             `orders-0`. The cluster starts with their topics, records and groups. The topics have
             no retention limits.
         security: "ssl", "sasl_plaintext" or "sasl_ssl": the protocol of the listener for clients.
-            The cluster makes certificates; `client_settings` has the settings for clients.
+            The cluster generates certificates; use `client_settings` to connect.
         users: passwords by name, for SASL. The default is {"app": "secret"}, unless the configs
             name users. With security="ssl", each name gets a certificate instead.
         schema_registry: start a schema registry, too; see `schema_registry_url`. A number is its
             port; True picks a free one.
-        defaults: "kafka" for Kafka's default of every config. Without it, groups and failovers
-            have shorter times.
+        defaults: "kafka" keeps all of Kafka's defaults. Otherwise, shorter timeouts speed up
+            rebalances and failovers.
         hosts: host names under which clients reach the schema registry, besides localhost, IP
             addresses and the names of the brokers, for example ["host.docker.internal"].
         data: a folder in which all brokers store their files. The next cluster with this folder
@@ -271,9 +271,9 @@ class AsyncCluster:
         await self.restart(broker)
 
     def crashed(self, broker: int) -> None:
-        """Remove a broker whose process the simulator has ended.
+        """Remove a broker whose process the simulator has killed.
 
-        Open calls to the broker fail with NETWORK_EXCEPTION.
+        Pending calls to the broker fail with NETWORK_EXCEPTION.
         """
         node = self._nodes.pop(broker, None)
         if node is not None:
@@ -373,7 +373,7 @@ class AsyncCluster:
 
     @property
     def load_balancer(self) -> str:
-        """One `host:port` for `bootstrap.servers` that outlives the brokers and their addresses.
+        """A bootstrap `host:port` that keeps working when brokers stop or change their ports.
 
         Each connection reaches the next running broker, on the listener of `bootstrap_servers`.
         The port is opened at the first use.
@@ -385,7 +385,7 @@ class AsyncCluster:
 
     @property
     def listeners(self) -> tuple[str, ...]:
-        """Names of the listeners for clients, from the config `listeners`; PLAINTEXT without it."""
+        """The names of the client listeners in the `listeners` config; PLAINTEXT by default."""
         return tuple(
             listener.name
             for listener in self._brokers.listeners.first
@@ -416,17 +416,17 @@ class AsyncCluster:
 
     @property
     def network(self) -> ClusterNetwork:
-        """The links of brokers to each other and to clients, to cut, delay and repair them."""
+        """The network of brokers and clients, whose links you can cut, delay and heal."""
         return ClusterNetwork(self._brokers)
 
     @property
     def on_fault(self) -> list[Callable[[Fault], None]]:
-        """Functions that get each fault of a broker or link, as a value of `minikafka.faults`."""
+        """Callbacks that receive each broker or network fault as a `minikafka.faults` object."""
         return self._brokers.on_fault
 
     @property
     def clock(self) -> ClusterClock:
-        """The clock of the brokers, to let time pass at once: `clock.advance(minutes=5)`."""
+        """The brokers' clock, which you can move forward: `clock.advance(minutes=5)`."""
         return self._clock
 
     @cached_property
@@ -436,10 +436,10 @@ class AsyncCluster:
 
     @property
     def ca_file(self) -> str:
-        """Path of the certificate that clients must trust: the one of the certificate authority.
+        """The path of the CA certificate that clients must trust.
 
         Raises:
-            RuntimeError: the cluster has no TLS, or a keystore of its own.
+            RuntimeError: the cluster has no TLS, or uses your own keystore.
         """
         return self._security.ca_file
 
@@ -448,18 +448,18 @@ class AsyncCluster:
         """The address of the schema registry, for the clients' setting `schema.registry.url`.
 
         Raises:
-            RuntimeError: the cluster has none, or is not started.
+            RuntimeError: the cluster has no registry, or is not started.
         """
         return self._registry.server.url
 
     @property
     def faults(self) -> RequestFaults:
-        """The fault rules for requests of clients."""
+        """The fault rules for client requests."""
         return self._faults
 
     @property
     def requests(self) -> RequestLog:
-        """The newest requests of clients with their responses, decoded, newest last.
+        """Recent client requests and their responses, decoded, newest last.
 
         For example, `cluster.requests[-1]` is the last one, and `cluster.requests.filter(api="Fetch")`
         returns all Fetch requests.
@@ -468,9 +468,9 @@ class AsyncCluster:
 
     @property
     def connections(self) -> list[ConnectionRecord]:
-        """The open connections of clients, and the 1,000 that closed last, oldest first.
+        """All open client connections and the last 1,000 closed ones, oldest first.
 
-        Each has its `broker`, `client_id` and `state`, and the `reason` why it ended.
+        Each has its `broker`, `client_id` and `state`, and the `reason` why it was closed.
         """
         return self._brokers.connections.records()
 
@@ -486,7 +486,7 @@ class AsyncCluster:
 
     @property
     def voter_set(self) -> VoterSet:
-        """The voters with their disks, from the broker with the newest metadata."""
+        """The voters and their directory ids, from the broker with the newest metadata."""
         return self._voters.voter_set
 
     def overview(self, *, with_topics: bool = True) -> Overview:
@@ -530,12 +530,11 @@ class AsyncCluster:
         Args:
             topic: name of the topic, which must exist.
             values: one value, or a list of values, (key, value) pairs or `Record`s. None is a
-                tombstone. Of a `Record`, the offset, topic and partition are ignored, and the
-                timestamp if it is -1.
-            key: of all records.
-            headers: of all records: a dict, or a list of (name, value) pairs.
-            partition: of all records. With None, a key chooses the partition as in Kafka's Java
-                producer, and records without a key go to partition 0.
+                tombstone. A `Record` keeps its key, value, headers and timestamp (unless -1).
+            key: the key for all records.
+            headers: the headers for all records, as a dict or a list of (name, value) pairs.
+            partition: the partition for all records. With None, a key chooses the partition as in
+                Kafka's Java producer, and records without a key go to partition 0.
 
         Raises:
             KafkaError: a leader rejected a batch; earlier batches stay written.

@@ -57,7 +57,7 @@ class EmbeddedRegistry:
         The schemas stay in the topic `_schemas`.
 
         Raises:
-            RuntimeError: the cluster has none, or is not started.
+            RuntimeError: the cluster has no registry, or is not started.
         """
         await self.server.stop()
         self._publish(faults.StopSchemaRegistry())
@@ -67,7 +67,7 @@ class EmbeddedRegistry:
 
         Raises:
             OSError: its port is in use.
-            RuntimeError: the cluster has none, or is not started.
+            RuntimeError: the cluster has no registry, or is not started.
         """
         await self.server.start()
         self._publish(faults.StartSchemaRegistry())
@@ -88,13 +88,13 @@ class EmbeddedRegistry:
     async def fail_schema_registry(
         self, status: int | None = None, *, delay: float | None = None, times: int | None = None
     ) -> None:
-        """Let the schema registry answer with an HTTP error, or late.
+        """Make schema registry requests fail with an HTTP error, or delay them.
 
         A request that gets an error has no effect. The call replaces an earlier one.
 
         Args:
             status: HTTP status, for example 401, 429 or 503. Without it, requests succeed.
-            delay: seconds that a request waits first.
+            delay: seconds by which to delay each request.
             times: number of requests; the default is all until `heal_schema_registry`.
 
         Raises:
@@ -105,7 +105,7 @@ class EmbeddedRegistry:
         self._publish(faults.FailSchemaRegistry(status, delay, times))
 
     async def heal_schema_registry(self) -> None:
-        """End the errors and delays of the schema registry. Requests that wait succeed now.
+        """Remove the schema registry's errors and delays, and release delayed requests.
 
         Raises:
             RuntimeError: the cluster has no registry, or is not started.

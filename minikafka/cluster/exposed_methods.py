@@ -1,4 +1,4 @@
-"""The waits and other methods of a cluster that are no faults, but have a route and a command.
+"""The cluster methods besides faults that are exposed as an HTTP route and a command.
 
 They have the form of the values in `minikafka.faults`, from which routes and commands are derived.
 """

@@ -191,11 +191,11 @@ class SecurityPlan:
         """Return the settings with which a client connects to this cluster.
 
         Args:
-            client: the library whose names the settings have. Those of kafkajs can become JSON.
+            client: the client library. The settings for kafkajs are JSON-serializable.
             user: one of the cluster's `users`; the default is the first one. If the listener has
                 TLS without SASL, the settings have a certificate with this name.
-            mechanism: of SASL: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER. The default is
-                the first one with which the user can log in.
+            mechanism: the SASL mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER. The
+                default is the first one with which the user can log in.
             listener: name of one of several `listeners`; the default is the first one.
 
         Raises:

@@ -108,7 +108,7 @@ def topic_differences(
     factor = len(topic.partitions[0].replicas)
     differences = []
     if partitions not in (None, count):
-        differences.append(f"{count} partition{'s' * (count > 1)}")
+        differences.append(f"{count} partition{'s' if count > 1 else ''}")
     if replication_factor not in (None, factor):
         differences.append(f"the replication factor {factor}")
     for key, value in (config or {}).items():

@@ -1,4 +1,4 @@
-"""The steps that only the later starts of a cluster with `data` take."""
+"""Starts a cluster again from the files in its `data` folder."""
 
 from __future__ import annotations
 

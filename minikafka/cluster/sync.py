@@ -99,7 +99,7 @@ class Cluster(Blocking):
         self._thread.start()
 
     def close(self) -> None:
-        """Stop all brokers and end the thread. Further calls have no effect."""
+        """Stop all brokers and the cluster's thread. Further calls have no effect."""
         self._thread.close()
 
     def __enter__(self) -> Self:
@@ -126,7 +126,7 @@ class Cluster(Blocking):
 
     @property
     def listeners(self) -> tuple[str, ...]:
-        """Names of the listeners for clients, from the config `listeners`; PLAINTEXT without it."""
+        """The names of the client listeners in the `listeners` config; PLAINTEXT by default."""
         return self._cluster.listeners
 
     def addresses(self, listener: str) -> str:
@@ -155,32 +155,32 @@ class Cluster(Blocking):
 
     @property
     def network(self) -> SyncNetwork:
-        """The links of brokers to each other and to clients, to cut, delay and repair them."""
+        """The network of brokers and clients, whose links you can cut, delay and heal."""
         return SyncNetwork(self._cluster.network, self._thread)
 
     @property
     def clock(self) -> SyncClock:
-        """The clock of the brokers, to let time pass at once: `clock.advance(minutes=5)`."""
+        """The brokers' clock, which you can move forward: `clock.advance(minutes=5)`."""
         return SyncClock(self._cluster, self._thread)
 
     @property
     def faults(self) -> RequestFaults:
-        """The fault rules for requests of clients."""
+        """The fault rules for client requests."""
         return self._faults
 
     @property
     def requests(self) -> RequestLog:
-        """The newest requests of clients with their responses, decoded, newest last."""
+        """Recent client requests and their responses, decoded, newest last."""
         return self._faults.request_log()
 
     @property
     def connections(self) -> list[ConnectionRecord]:
-        """The open and the last closed connections of clients; see `AsyncCluster.connections`."""
+        """Open and recently closed client connections; see `AsyncCluster.connections`."""
         return self._thread.call(lambda: self._cluster.connections)
 
     @property
     def on_fault(self) -> list[Callable[[Fault], None]]:
-        """Functions that get each fault of a broker or link, in the cluster's thread."""
+        """Callbacks that receive each broker or network fault, in the cluster's thread."""
         return self._cluster.on_fault
 
     def broker(self, broker: int) -> SyncBroker:

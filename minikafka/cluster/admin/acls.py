@@ -41,9 +41,9 @@ class AclAdmin:
         group: str | None = None,
         transactional_id: str | None = None,
     ) -> None:
-        """Allow a user an operation. The ACL is in effect when this method returns.
+        """Allow a user to perform an operation. The ACL is in effect when this method returns.
 
-        The first ACL switches Kafka's `StandardAuthorizer` on. From then on, as in Kafka, a client
+        The first ACL enables Kafka's `StandardAuthorizer`. From then on, as in Kafka, a client
         may do only what an ACL allows. The methods of the cluster need no ACL.
 
         Args:
@@ -51,8 +51,8 @@ class AclAdmin:
             operation: for example "read", "write", "describe" or "all".
             topic: name of a topic. "*" matches all names, and "orders-*" those with this prefix.
             group: a group id, in the same form.
-            transactional_id: the same. Each resource that is named gets an ACL; if none is named,
-                the resource is the cluster.
+            transactional_id: a transactional id, in the same form. Each resource that you name gets
+                an ACL. If you name none, the ACL applies to the cluster.
 
         Raises:
             ValueError: the resource has no such operation.
@@ -69,9 +69,10 @@ class AclAdmin:
         group: str | None = None,
         transactional_id: str | None = None,
     ) -> None:
-        """Deny a user an operation, whatever other ACLs allow. The arguments are those of `allow`.
+        """Deny a user an operation, even if another ACL allows it. See `allow` for the arguments.
 
-        This switches the authorizer on, too. To deny only this, call `allow(user, "all", …)` first.
+        This also enables the authorizer. To permit everything else, call `allow(user, "all", …)`
+        first.
         """
         names = {"topic": topic, "group": group, "transactional_id": transactional_id}
         await self._create_acls("DENY", user, operation, names)

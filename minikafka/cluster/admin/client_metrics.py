@@ -32,17 +32,17 @@ class MetricsAdmin:
         match: Mapping[str, str] | None = None,
         name: str = "minikafka",
     ) -> None:
-        """Let clients push their metrics, which `client_metrics` returns (KIP-714).
+        """Ask clients to push their metrics, which `client_metrics` returns (KIP-714).
 
         Clients that connect from now on push them, if they support it: Kafka's Java clients from
         version 3.7 on, and librdkafka from 2.5 on.
 
         Args:
-            metrics: prefixes of names, for example "org.apache.kafka.producer.", with commas
-                between them. The default is all metrics.
+            metrics: comma-separated metric name prefixes, such as "org.apache.kafka.producer.". The
+                default is all metrics.
             interval_ms: milliseconds between two pushes of a client, from 100 to 3,600,000.
             match: only clients with these attributes, for example `{"client_id": "app-.*"}`.
-            name: of the subscription; another call with the same name replaces it.
+            name: the subscription's name; another call with the same name replaces it.
 
         Raises:
             KafkaError: INVALID_REQUEST if the interval is out of range; INVALID_CONFIG if `match`

@@ -106,8 +106,8 @@ def _lost_majority_message(view: ClusterView) -> str | None:
         for state, ids in voters_by_state.items()
         if ids or state == "up"
     ]
-    fix = " or ".join([*["start"] * bool(down), *["resume"] * bool(paused)])
+    fix = " or ".join(verb for verb, ids in (("start", down), ("resume", paused)) if ids)
     return (
         f"the metadata quorum has no majority (voters {'; '.join(states)}); "
-        f"{fix} {missing} more voter{'s' * (missing > 1)}"
+        f"{fix} {missing} more voter{'s' if missing > 1 else ''}"
     )

@@ -57,7 +57,7 @@ class LeaderAdmin:
 
         Raises:
             TimeoutError: there was no coordinator for 30 seconds.
-            ValueError: not exactly one of both arguments is given.
+            ValueError: you passed both arguments, or neither.
         """
         topic, partition = await self._coordinator_partition(group, transactional_id)
         await self._waits.wait_until(
@@ -70,11 +70,11 @@ class LeaderAdmin:
     ) -> None:
         """Make a broker the coordinator of a group or a transactional id; see `move_leader`.
 
-        All groups or ids of the same partition of the internal topic move, too.
+        Other groups or ids that share its partition of the internal topic move with it.
 
         Raises:
             RuntimeError: the broker is not running.
-            ValueError: not exactly one of `group` and `transactional_id` is given.
+            ValueError: you passed both `group` and `transactional_id`, or neither.
         """
         self._brokers.running_node(to)
         topic, partition = await self._coordinator_partition(group, transactional_id)
@@ -104,6 +104,7 @@ class LeaderAdmin:
     async def _reassign_and_elect(self, topic: str, partition: int, to: int) -> None:
         view = self._view
         state = view.partition_image(topic, partition)
+        # The current leader sorts first, so a follower is dropped if `to` is a new replica.
         others = sorted(
             (replica for replica in state.replicas if replica != to), key=state.leader.__ne__
         )

@@ -30,7 +30,7 @@ class QuotaAdmin:
         controller_mutation_rate: float | None = None,
         connection_creation_rate: float | None = None,
     ) -> None:
-        """Give the clients of a user, a client id or an address these quotas, and no others.
+        """Replace the quotas of a user, a client id or an IP address.
 
         Each broker applies the quotas on its own, as in Kafka. They are in effect when this method
         returns. A quota that is not given is removed. Name at least one of `user`, `client_id` and
@@ -47,8 +47,8 @@ class QuotaAdmin:
             connection_creation_rate: connections per second from one address; only with `ip`.
 
         Raises:
-            KafkaError: INVALID_REQUEST if the clients are not named, a quota is not above 0, or a
-                quota does not apply to such clients.
+            KafkaError: INVALID_REQUEST if you name no entity, or if a quota is not positive or does
+                not apply to that entity.
         """
         values = {
             "producer_byte_rate": producer_byte_rate,

@@ -90,12 +90,12 @@ class TopicAdmin:
         await self._waits.wait_until(is_ready, TIMEOUT_S)
 
     async def delete_topic(self, name: str) -> None:
-        """Delete a topic and wait until the brokers that the controller reaches have applied that.
+        """Delete a topic and wait until all reachable brokers have applied the deletion.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION, TOPIC_DELETION_DISABLED; NOT_CONTROLLER or
                 REQUEST_TIMED_OUT if most voters are down.
-            TimeoutError: such a broker did not apply the deletion within 30 seconds.
+            TimeoutError: a reachable broker did not apply the deletion within 30 seconds.
         """
         self._publish_change(DeleteTopic(name))
         view = self._view
@@ -131,7 +131,7 @@ class TopicAdmin:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT,
                 NO_REASSIGNMENT_IN_PROGRESS.
-            TimeoutError: the move is not complete. It continues.
+            TimeoutError: the move did not finish in time. It continues in the background.
         """
         target = None if replicas is None else tuple(replicas)
         self._publish_change(Reassign(topic, partition, target))

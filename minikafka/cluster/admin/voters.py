@@ -23,7 +23,7 @@ class VoterAdmin:
 
     @property
     def voter_set(self) -> VoterSet:
-        """The voters with their disks, from the broker with the newest metadata."""
+        """The voters and their directory ids, from the broker with the newest metadata."""
         current = self._view.voter_set()
         return self._brokers.first_voters if current is None else current
 

@@ -58,7 +58,7 @@ _TIMEOUT_MS = 30_000
 _BATCH_BYTES = 16_384
 """`batch.size` of Kafka's producer."""
 _RECORD_BYTES = 21
-"""The most bytes that a record needs beside its key, value and headers."""
+"""The most bytes that a record needs besides its key, value and headers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,17 +160,17 @@ class Client:
 
         Args:
             topic: name of the topic, which must exist.
-            partition: number of the partition, counted from 0. With None, the key of each record
-                chooses it, and the result is that of the first record's batch.
-            records: one value, or a list of values, (key, value) pairs or `Record`s, as the
-                `values` of `produce` of the cluster.
-            key: of all records.
-            headers: of all records.
+            partition: number of the partition, counted from 0. With None, records are partitioned
+                by key, and the result describes the first record's batch.
+            records: one value, or a list of values, (key, value) pairs or `Record`s, as in
+                `Cluster.produce`.
+            key: the key for all records.
+            headers: the headers for all records.
             acks: -1 or "all" waits for all in-sync replicas, 1 for the leader only; 0 gets no
                 response.
-            producer_id: of an idempotent producer, with `producer_epoch` and `base_sequence`;
-                -1 for others. It needs a `partition`.
-            producer_epoch: of the producer id.
+            producer_id: the id of an idempotent producer, or -1. Pass it together with `partition`,
+                `producer_epoch` and `base_sequence`.
+            producer_epoch: the producer's epoch.
             base_sequence: sequence number of the first record.
             timeout_ms: milliseconds in which the in-sync replicas must acknowledge.
 
@@ -267,8 +267,9 @@ class Client:
             offset: offset of the first record to return.
             isolation: "read_committed" leaves out aborted and open transactions.
             max_wait_ms: milliseconds to wait for `min_bytes` of data.
-            min_bytes: size of the records that ends the wait.
-            max_bytes: limit for the records; the first batch is whole even if it is larger.
+            min_bytes: respond as soon as this many bytes are available.
+            max_bytes: maximum size of the records; the first batch is returned even if it is
+                larger.
 
         Raises:
             KafkaError: for example OFFSET_OUT_OF_RANGE or UNKNOWN_TOPIC_OR_PARTITION.
@@ -310,7 +311,7 @@ class Client:
         Args:
             broker_id: the broker that gets the request.
             key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.core.wire.versions`.
-            version: of the API; docs/apis.md lists the versions.
+            version: the API version; see docs/apis.md.
             request: the fields as a dict with Kafka's names in snake case, for example
                 {"topics": None}; or the result of `minikafka.core.wire.shapes.build_request`. Fields
                 that are missing have Kafka's defaults.
@@ -355,7 +356,7 @@ class Client:
         *,
         isolation: Isolation = "read_uncommitted",
     ) -> ListOffsetsResult:
-        """Find an offset by time: that of the first record that is not older than `timestamp`.
+        """Return the offset of the first record at or after `timestamp`.
 
         Args:
             topic: name of the topic.

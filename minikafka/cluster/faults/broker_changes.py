@@ -37,7 +37,9 @@ def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
     """
     broker = fault.broker
     assert isinstance(broker, int)
-    before = config, listeners = brokers.configs[broker], brokers.bound_listeners[broker]
+    config = brokers.configs[broker]
+    listeners = brokers.bound_listeners[broker]
+    before = (config, listeners)
     if fault.version is not None:
         config = _config_for_release(config, release_name(fault.version), brokers.release)
     if fault.config:
@@ -46,7 +48,8 @@ def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
         )
     if fault.port is not None:
         listeners = _with_client_port(listeners, fault.port)
-    brokers.configs[broker], brokers.bound_listeners[broker] = config, listeners
+    brokers.configs[broker] = config
+    brokers.bound_listeners[broker] = listeners
     if any("ssl.keystore." in name for name in fault.config or ()):
         brokers.rotated_keys.pop(broker, None)
     try:

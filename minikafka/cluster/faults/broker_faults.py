@@ -51,16 +51,16 @@ class BrokerFaults:
         version: str | float | None = None,
         config: Mapping[str, ConfigInput] | None = None,
     ) -> None:
-        """Start a broker that is down, with the data it kept. Changes stay for later restarts.
+        """Start a stopped broker with its stored data. Any changes also apply to later restarts.
 
         Returns when the broker listens. To wait until it has caught up, wait for the ISR:
         `wait_until(lambda: broker in cluster.isr(topic, partition))`.
 
         Args:
             broker: id of the broker.
-            port: another port for clients; 0 picks a free one. `bootstrap_servers` then has it.
+            port: a new client port, which updates `bootstrap_servers`; 0 picks a free one.
             version: another release of Apache Kafka, as in a rolling upgrade. It cannot be older
-                than the cluster's `version`, whose feature levels stay.
+                than the cluster's `version`, and feature levels do not change.
             config: broker configs to change, by Kafka's names.
 
         Raises:
@@ -126,7 +126,7 @@ class BrokerFaults:
             hosting.time.call_at(hosting.time.time() + seconds, resume_if_still_paused)
 
     def resume(self, broker: int) -> None:
-        """Let a paused broker continue with the requests that arrived during the pause.
+        """Resume a paused broker, which then handles the requests that arrived during the pause.
 
         Raises:
             RuntimeError: the broker is not running or does not exist.
@@ -148,10 +148,10 @@ class BrokerFaults:
         ClusterNetwork(self._brokers).partition(broker, others)
 
     def freeze_metadata(self, broker: int) -> None:
-        """Let a broker keep sending its present metadata to clients, as one that lags does.
+        """Make a broker serve stale metadata to clients, as a lagging broker does.
 
         Its responses to Metadata, FindCoordinator, DescribeCluster and DescribeTopicPartitions
-        keep the present brokers, topics and leaders, until `thaw_metadata` or a restart. The
+        keep the current brokers, topics and leaders, until `thaw_metadata` or a restart. The
         broker itself still follows the controller: it replicates, and leads or resigns.
 
         Raises:
@@ -162,7 +162,7 @@ class BrokerFaults:
         self._brokers.hosting.publish(faults.FreezeMetadata(broker))
 
     def thaw_metadata(self, broker: int) -> None:
-        """Let a broker send current metadata again, after `freeze_metadata`.
+        """Make a broker serve current metadata again, after `freeze_metadata`.
 
         Raises:
             RuntimeError: the broker is not running or does not exist.
@@ -173,19 +173,19 @@ class BrokerFaults:
     def rotate_certificate(
         self, broker: int, *, expired: bool = False, trusted: bool = True
     ) -> None:
-        """Give a broker a new certificate, which also stays through restarts.
+        """Give a broker a new certificate, which it keeps across restarts.
 
-        Open connections go on, and new connections of clients get the new certificate. A call
-        without options repairs the broker.
+        Only new client connections see it. Call this without options to restore a valid
+        certificate.
 
         Args:
             broker: id of the broker, which may be down.
-            expired: the certificate ended yesterday.
-            trusted: with False, an authority that is not in `ca_file` signs it.
+            expired: issue an expired certificate.
+            trusted: if False, sign it with a CA that is not in `ca_file`.
 
         Raises:
             RuntimeError: the broker does not exist.
-            ValueError: the cluster is simulated, has no TLS, or has a keystore of its own.
+            ValueError: the cluster is simulated, has no TLS, or uses your own keystore.
         """
         if broker not in self._brokers.ids:
             raise RuntimeError(f"there is no broker {broker}")

@@ -30,7 +30,7 @@ class ClusterNetwork:
     """The links between brokers, and between brokers and clients.
 
     An endpoint is a broker id or the `client.id` of a client that has sent a request. "clients" is
-    every client, also one that connects later. A simulation has the names of hosts instead.
+    every client, including future ones. In a simulation, use host names instead.
     """
 
     def __init__(self, brokers: Brokers) -> None:
@@ -41,7 +41,7 @@ class ClusterNetwork:
 
         Args:
             a: a broker id, the client id of a client that has sent a request, or a list of them.
-            b: the same.
+            b: the other side, in the same form.
             oneway: cut only what `a` sends to `b`.
 
         Raises:
@@ -68,9 +68,9 @@ class ClusterNetwork:
 
         Args:
             a: a broker id, the client id of a client that has sent a request, or a list of them.
-            b: the same.
-            latency: seconds, or (least, greatest) to draw from.
-            jitter: each delay is shorter or longer by up to so many seconds, and at least 0.
+            b: the other side, in the same form.
+            latency: delay in seconds, or a (min, max) range for random delays.
+            jitter: vary each delay by up to this many seconds.
             loss: only in a simulation: probability that a segment has to be sent again.
             bandwidth: bytes per second in each direction, shared by all connections of a link.
             oneway: change only the direction from `a` to `b`.
@@ -82,7 +82,7 @@ class ClusterNetwork:
         self._brokers.hosting.change_links(fault)
 
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
-        """End the open connections of a client, as a load balancer does. New ones work.
+        """Close a client's connections, as a load balancer does. The client can reconnect.
 
         Args:
             client: the client id of a client that has sent a request.
@@ -98,24 +98,24 @@ class ClusterNetwork:
         self._brokers.hosting.change_links(fault)
 
     def drop_idle(self, after: float) -> None:
-        """Drop the connections of clients that are idle, as a load balancer or NAT does.
+        """Silently drop idle client connections, as a load balancer or NAT does.
 
-        Neither side notices: such a connection stays open and carries nothing more. `heal` ends
-        the rule, and does not bring a connection back.
+        Neither side notices: such a connection stays open and carries nothing more. `heal` removes
+        the rule, but does not revive dropped connections.
 
         Args:
             after: seconds without data in either direction.
 
         Raises:
-            ValueError: the time is not above 0.
+            ValueError: `after` is not positive.
         """
         self._brokers.hosting.change_links(DropIdle(after))
 
     def drop_connects(self, broker: int) -> None:
-        """Let new connections of clients to a broker get no answer, as if its backlog were full.
+        """Make a broker ignore new client connections, as if its backlog were full.
 
-        Open connections work, and so do those of other brokers. The fault ends with `heal`, or
-        with the broker's process.
+        Open connections work, and so do those of other brokers. The fault lasts until you call
+        `heal` or the broker stops.
 
         Args:
             broker: id of a running broker.
@@ -129,7 +129,7 @@ class ClusterNetwork:
         self._brokers.hosting.change_links(DropConnects(broker))
 
     def heal(self) -> None:
-        """Repair all links: no cuts and no delays."""
+        """Remove all network faults."""
         self._brokers.hosting.change_links(Heal())
 
     def _parse_link_ends(

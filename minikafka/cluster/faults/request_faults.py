@@ -51,7 +51,7 @@ class RequestFaults:
         return RequestFaults(self._traffic, self._seeds, self._view, self._brokers, run)
 
     def add(self, rule: FaultRule) -> ActiveFault:
-        """Apply a rule to the requests that come from now on.
+        """Apply a rule to future requests.
 
         Use the returned object in a `with` statement to remove the rule at its end, or call its
         `remove`. Its attribute `fired` is the number of requests that the rule has changed.
@@ -82,7 +82,7 @@ class RequestFaults:
         return rules.add(rule, lambda fault: self._run(rules.remove, fault))
 
     def request_log(self) -> RequestLog:
-        """Return the requests of clients so far."""
+        """Return the log of client requests."""
         from minikafka.broker.requests.request_log import RequestLog
 
         return RequestLog(self._traffic.journal, self._topic_name)
@@ -95,7 +95,7 @@ class RequestFaults:
             return None  # no broker is running
 
     def clear(self) -> None:
-        """Remove all rules. Requests that a rule holds continue."""
+        """Remove all rules, and release the requests that they are holding."""
         if self._traffic.rules is not None:
             self._run(self._traffic.rules.clear)
 
@@ -118,9 +118,9 @@ class RequestFaults:
         group: str | None = None,
         times: int = 1,
     ) -> ActiveFault:
-        """Answer the next matching request with an error, without the effect of the request.
+        """Respond to the next matching request with an error instead of executing it.
 
-        The arguments after `error` limit the requests, as in `FaultRule`. With `topic` or
+        The arguments after `error` select the requests, as in `FaultRule`. With `topic` or
         `partition`, only these partitions of a request fail.
 
         Args:
@@ -156,9 +156,9 @@ class RequestFaults:
         group: str | None = None,
         times: int = 1,
     ) -> ActiveFault:
-        """Let the next matching request take effect, and close the connection instead of responding.
+        """Execute the next matching request, but close the connection instead of responding.
 
-        The arguments after `api` limit the requests, as in `FaultRule`.
+        The arguments after `api` select the requests, as in `FaultRule`.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.

@@ -209,7 +209,7 @@ class FileHosting(LocalHosting):
         return self._open_directory(broker).storage
 
     def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
-        """Return a place in this process, with the broker's data directory."""
+        """Return a location in this process, with the broker's data directory."""
         directory = self._open_directory(broker)
         return replace(
             super().place(broker, listeners),

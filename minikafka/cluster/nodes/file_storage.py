@@ -245,7 +245,7 @@ class FileStorage:
             self._unflushed.add(directory)
 
     def _collides_by_case(self, path: Path) -> bool:
-        """Return True if the file system takes a new directory for one that has files."""
+        """Return True if a case-insensitive file system maps `path` to a directory in use."""
         lower = f"{path.name.lstrip(_PREFIX).lower()}/"
         return path.exists() and any(
             directory.lower() == lower and path.samefile(self._path(directory))

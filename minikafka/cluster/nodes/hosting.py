@@ -75,7 +75,7 @@ class BrokerLocation(Struct, frozen=True):
 
 
 class Hosting(Protocol):
-    """Finds a place for each start of each broker, and breaks machines and links.
+    """Provides a location for each start of a broker, and injects machine and link faults.
 
     Attributes:
         on_fault: functions that get each fault.
@@ -148,7 +148,7 @@ class Hosting(Protocol):
         """Return True if neither end is paused, and neither direction is cut."""
 
     async def end_faults(self) -> None:
-        """End the faults that would hinder the close of the cluster."""
+        """Remove the faults that would keep the cluster from closing."""
 
 
 class Directories:

@@ -296,7 +296,7 @@ class LocalHosting:
             await balanced.close()
 
     def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
-        """Return a place in this process, with the storage of the broker's last run."""
+        """Return a location in this process, with the storage of the broker's last run."""
         return BrokerLocation(
             listeners=listeners.for_broker(broker),
             network=self.network,

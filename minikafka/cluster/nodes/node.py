@@ -88,7 +88,7 @@ class Node:
         voters: the first voters of the metadata quorum.
         place: where the broker runs.
         traffic: shared by all brokers of the cluster.
-        connections: the same.
+        connections: the connection log, which is also shared.
 
     Attributes:
         listeners: for clients; with the real ports after `start`.
@@ -279,7 +279,7 @@ class Node:
             self._connections.end_all(self.node_id, reason)
 
     def fail_pending_calls(self) -> None:
-        """End all open calls to this broker with ChannelClosed."""
+        """Fail all pending calls to this broker with ChannelClosed."""
         for waiter in tuple(self._callers):
             if not waiter.done():
                 waiter.set_exception(ChannelClosed(f"broker {self.node_id} has stopped"))
@@ -475,7 +475,7 @@ class Node:
             self._location.network.links.thaw(self.node_id)
 
     def drop_connects(self) -> None:
-        """Let connects of clients get no answer until `answer_connects`."""
+        """Ignore new client connections until `answer_connects`."""
         for server in self.client_servers:
             server.drop_connects()
 
@@ -490,7 +490,7 @@ class Node:
         await self.run_in_context(self.stop())
 
     async def kill(self) -> None:
-        """End as a killed process: reset all connections, lose the memory, write nothing more."""
+        """Imitate a killed process: reset all connections, lose the memory, write nothing more."""
         self._record_connections_closed("the broker was killed")
         await self.reset_connections()
         await self.broker.stop(clean=False)
@@ -525,7 +525,7 @@ class Node:
         await self._start_broker()
 
     async def lose_power(self) -> None:
-        """End as a machine without power: peers notice by timeouts, or after `reset_connections`."""
+        """Imitate a power loss: peers notice by timeouts, or after `reset_connections`."""
         self._record_connections_closed("the broker lost power")
         self.pause()
         self.drop_connects()

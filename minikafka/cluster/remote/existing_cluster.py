@@ -322,7 +322,7 @@ class ExistingCluster:
     # --- the end of a test -------------------------------------------------------------------
 
     def difference(self, options: Mapping[str, Any]) -> str | None:
-        """Return the first of some options of `Cluster` that this cluster does not fulfil."""
+        """Describe the first `Cluster` option that this cluster does not match, if any."""
         if (options.get("brokers") or 1) > len(self.brokers):
             return f"{options['brokers']} brokers, and the cluster has {len(self.brokers)}"
         if (
@@ -361,7 +361,8 @@ class ExistingCluster:
         outer = self._topics_before, self._groups_before, self._created, self._named
         self._topics_before = frozenset(self._reader.topic_names())
         self._groups_before = frozenset(self._reader.group_names())
-        self._created, self._named = set(), set()
+        self._created = set()
+        self._named = set()
         try:
             yield
         finally:

@@ -66,7 +66,9 @@ class RunCertificates:
             user: the common name; None is `CLIENT_NAME`.
             lead_s: the year begins so far in the future. Clients accept the file now, too.
         """
-        key = name, days = user or CLIENT_NAME, lead_s // 86_400
+        name = user or CLIENT_NAME
+        days = lead_s // 86_400
+        key = (name, days)
         if key == (CLIENT_NAME, 0):
             return self.client_file
         if key not in self._clients:

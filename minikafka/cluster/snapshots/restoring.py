@@ -70,9 +70,9 @@ class Snapshots:
         self._faults_at_restart = 0
 
     async def snapshot(self) -> ClusterSnapshot:
-        """Return the state of the cluster, for `restore`.
+        """Take a snapshot of the cluster, which you can pass to `restore`.
 
-        It has topics, records, configs, groups with their committed offsets, transactions and
+        It contains topics, records, configs, groups with their committed offsets, transactions and
         producers. Every record that was acknowledged is included, and a record that is being
         written may be included.
 
@@ -159,21 +159,21 @@ class Snapshots:
         return self._local_hosting().fault_count + self._brokers.traffic.rules_added
 
     async def restore(self, snapshot: ClusterSnapshot, *, keep_clients: bool = False) -> None:
-        """Return to the state of a snapshot of this cluster.
+        """Reset the cluster to one of its snapshots.
 
         Everything that happened since then is undone: records, topics, configs, groups, and
         brokers that were added or stopped. All faults end, `clock.advance` is undone,
         and `requests` and `connections` are empty. `bootstrap_servers` stays the same.
-        Connections of clients are closed, and the clients connect again by themselves. A member
+        Client connections are closed, so clients reconnect. A member
         of a group that has left since the snapshot does not return.
 
         Args:
             keep_clients: let running clients continue without skipping or repeating a record.
                 Their connections stay open, their groups and transactional ids keep their state,
-                and the partitions that they read do not use the offsets of undone records again.
+                and the partitions that they read do not reuse the offsets of removed records.
 
         Raises:
-            ValueError: the snapshot is of another cluster.
+            ValueError: the snapshot belongs to another cluster.
             OSError: a port is in use.
             TimeoutError: a broker did not register in time.
         """
@@ -385,7 +385,8 @@ class Snapshots:
         for broker in snapshot.brokers:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
         self._brokers.ids = snapshot.brokers
-        self._brokers.given, self._brokers.configs = snapshot.given, dict(snapshot.configs)
+        self._brokers.given = snapshot.given
+        self._brokers.configs = dict(snapshot.configs)
         known = {*snapshot.brokers, *snapshot.disks.storages}
         for broker in sorted(self._brokers.starts.keys() - known):
             del self._brokers.starts[broker]  # `add_broker` gives out its id again

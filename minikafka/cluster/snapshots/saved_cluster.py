@@ -53,7 +53,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
-    """The state of a cluster at one moment: from `snapshot`, for `restore` of the same cluster.
+    """A saved cluster state. Get it from `snapshot`, and pass it to that cluster's `restore`.
 
     It stays valid while the cluster changes, and can be restored any number of times.
     """

@@ -1,12 +1,8 @@
-"""`cluster.clock`: lets the time of the brokers pass at once.
+"""`cluster.clock`: moves the brokers' time forward without waiting.
 
 The clock goes from deadline to deadline. After each step, the brokers finish the work that has
 become due, so that its consequences get deadlines of their own: a session ends, the group
 rebalances, and the rebalance has a timeout.
-
-A pause on the time of a cluster.
-
-`asyncio.sleep` does not end while a test freezes the time, and tests often replace it.
 """
 
 from __future__ import annotations
@@ -41,7 +37,10 @@ DAYS_MAX = 36_500
 
 
 async def pause(timers: TimerSource, seconds: float) -> None:
-    """Wait; for 0 seconds, one turn of the event loop. Cancellation: safe."""
+    """Sleep on a cluster's timers; 0 seconds is one turn of the loop. Cancellation: safe.
+
+    `asyncio.sleep` does not return while a test freezes time, and tests often replace it.
+    """
     if not seconds:
         await sleep(0)
         return
@@ -96,12 +95,12 @@ class ClusterClock:
     async def advance(
         self, seconds: float = 0, *, minutes: float = 0, hours: float = 0, days: float = 0
     ) -> None:
-        """Let time pass for the brokers; return when they have done the work that became due.
+        """Move the brokers' clock forward, and wait until they finish the work that became due.
 
-        Sessions and timeouts of groups, transactions and requests end, and retention, compaction
-        and the expiry of offsets, producers and transactional ids are checked. A member of a group
-        keeps its session if its client is connected. The clocks of clients do not change, and
-        brokers do not fail.
+        Group sessions, transactions and requests time out. The brokers run retention and
+        compaction, and expire offsets, producers and transactional ids. A member of a group keeps
+        its session if its client is connected. The clocks of clients do not change, and brokers do
+        not fail.
 
         Raises:
             TypeError: a value is not a number.

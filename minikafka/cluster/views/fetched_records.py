@@ -74,9 +74,10 @@ def read_partition(
     after = max([position, *(batch.next_offset for batch in batches)])
     if isolation == "read_committed":
         batches = without_aborted(batches, result.aborted_transactions or ())
-    return [
+    records = [
         record for batch in batches for record in consumer_records(partition, batch, position)
-    ], after
+    ]
+    return records, after
 
 
 def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) -> list[Record]:

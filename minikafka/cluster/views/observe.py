@@ -90,7 +90,7 @@ class ClusterView:
         return max(images, key=lambda image: image.offset)
 
     def partition_image(self, topic: str, partition: int) -> PartitionImage:
-        """Return the controller's decisions about a partition.
+        """Return a partition's entry in the newest metadata.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
@@ -249,8 +249,7 @@ class ClusterView:
     def controller(self) -> int | MaybeNone:
         """Return the id of the controller, or None if there is none.
 
-        A former controller may not have seen the election yet; the one with the newest epoch
-        counts.
+        If a former controller has not noticed an election yet, the newest epoch wins.
         """
         quorums = {broker: node.broker.quorum for broker, node in sorted(self.nodes.items())}
         active = [broker for broker, quorum in quorums.items() if quorum.controller is not None]

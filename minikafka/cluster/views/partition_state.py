@@ -50,7 +50,7 @@ class ReplicaState:
 
 @dataclass(frozen=True, slots=True)
 class PartitionState:
-    """One partition: the controller's decisions, and the offsets of its replicas.
+    """The leader, replicas and ISR of a partition, and the offsets of each replica.
 
     Args:
         leader: None if there is no leader.

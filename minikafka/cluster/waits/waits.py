@@ -117,7 +117,7 @@ class Waits:
         reaches it, even with `auto.offset.reset=latest`. A paused consumer never fetches, so a
         stable group gets at most half of the default timeout for its positions; then the wait
         logs a warning and returns. The group may be a consumer group of either protocol, a share
-        group or a streams group. Of a streams group, only a stable assignment is expected.
+        group or a streams group. A streams group only needs a stable assignment.
 
         Args:
             name: the group id.
@@ -145,7 +145,7 @@ class Waits:
             )
 
     async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
-        """Wait until a group has committed everything: no record of its topics is left.
+        """Wait until a group has committed all records of its topics.
 
         Args:
             name: the group id.
@@ -168,7 +168,7 @@ class Waits:
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
-            TimeoutError: there are fewer records; the message has their number.
+            TimeoutError: there are fewer records; the message says how many.
         """
         from minikafka.cluster.waits.log_progress import RecordsCondition
 
@@ -199,7 +199,7 @@ class Waits:
         await self._wait_for(all_in_sync(self._observed, topic), timeout)
 
     async def next_change(self, timeout: float) -> None:
-        """Wait for the next change of the cluster, for some milliseconds at most."""
+        """Wait until the cluster changes, but no longer than a few milliseconds."""
         await self._changes.wait(timeout, self._brokers.hosting.time)
 
     async def before_next_check(self, attempts: Attempts, countdown: Countdown) -> None:
