@@ -87,7 +87,7 @@ class ShareGroupState:
         """Record the partitions that have their share state now, then those that failed."""
         for ok in (True, False):
             done = from_pairs(each for each, error in results.items() if (error is None) is ok)
-            begun = partial(share_state_begun, group_id=group_id, begun=done, ok=ok)
+            begun = partial(share_state_begun, group_id=group_id, partitions=done, ok=ok)
             if done:
                 # After an error, the next coordinator or a later heartbeat tries again.
                 with suppress(KafkaError):

@@ -81,8 +81,8 @@ class Topics(Struct, frozen=True):
 
     def ids(self, names: Iterable[str]) -> tuple[TopicId, ...]:
         """Return the ids of the topics that exist, ascending."""
-        found = (self.by_name.get(name) for name in names)
-        return tuple(sorted(topic.topic_id for topic in found if topic is not None))
+        topics = (self.by_name.get(name) for name in names)
+        return tuple(sorted(topic.topic_id for topic in topics if topic is not None))
 
 
 NO_TOPICS = Topics()
@@ -94,13 +94,13 @@ def group_hash(topics: Topics, names: Iterable[str]) -> int:
     It is 0 if none of them exists.
     """
     # By name, as Java orders them: by their UTF-16 code units.
-    found = sorted(
+    existing = sorted(
         ((name, topics.by_name[name]) for name in names if name in topics.by_name),
-        key=lambda each: each[0].encode("utf-16-be", "surrogatepass"),
+        key=lambda item: item[0].encode("utf-16-be", "surrogatepass"),
     )
-    if not found:
+    if not existing:
         return 0
-    return _signed_hash(b"".join(_LONG.pack(topic.hash) for _, topic in found))
+    return _signed_hash(b"".join(_LONG.pack(topic.hash) for _, topic in existing))
 
 
 def _text(text: str) -> bytes:
@@ -132,12 +132,12 @@ def pairs_of(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
 
 def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
     """Return `Partitions` with its topics in ascending order."""
-    found: dict[TopicId, set[int]] = {}
+    by_topic: dict[TopicId, set[int]] = {}
     for topic_id, numbers in pairs:
-        found.setdefault(topic_id, set()).update(numbers)
+        by_topic.setdefault(topic_id, set()).update(numbers)
     return {
         topic_id: tuple(sorted(numbers))
-        for topic_id, numbers in sorted(found.items())
+        for topic_id, numbers in sorted(by_topic.items())
         if numbers
     }
 

@@ -66,10 +66,12 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
     order = sorted(
         spec.members, key=lambda member_id: _rank(member_id, spec.members[member_id])
     )
-    wanted = Counter(each for member in spec.members.values() for each in member.topic_ids)
+    subscriber_counts = Counter(
+        topic_id for member in spec.members.values() for topic_id in member.topic_ids
+    )
     ranges = {
         topic_id: _Ranges(spec.partition_counts[topic_id], count)
-        for topic_id, count in wanted.items()
+        for topic_id, count in subscriber_counts.items()
     }
     return {
         member_id: _nonempty(
@@ -98,11 +100,11 @@ _ROUNDS_MAX = 16
 
 def assign_mixed(spec: GroupSpec) -> dict[str, Partitions]:
     """Distribute partitions about evenly among members with different subscriptions."""
-    sharing = _Sharing(spec)
-    sharing.keep()
-    sharing.hand_out()
-    sharing.balance()
-    return sharing.result()
+    builder = _Sharing(spec)
+    builder.keep()
+    builder.hand_out()
+    builder.balance()
+    return builder.result()
 
 
 class _Sharing:
@@ -211,21 +213,21 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
     kept: dict[str, list[tuple[TopicId, int]]] = {}
     room: dict[str, int] = {}
     for member_id, member in spec.members.items():
-        mine = quota + (1 if extra > 0 else 0)
+        member_quota = quota + (1 if extra > 0 else 0)
         extra -= 1
-        had = [each for each in pairs_of(member.assigned) if each[0] in topic_ids]
+        current = [pair for pair in pairs_of(member.assigned) if pair[0] in topic_ids]
         # Members keep as much as their quota allows, because a moving partition pauses.
-        kept[member_id] = had[:mine]
-        free += had[mine:]
-        room[member_id] = mine - len(kept[member_id])
-    handed = iter(free)
+        kept[member_id] = current[:member_quota]
+        free += current[member_quota:]
+        room[member_id] = member_quota - len(kept[member_id])
+    unassigned = iter(free)
     for member_id, count in room.items():
-        kept[member_id] += [pair for _, pair in zip(range(count), handed, strict=False)]
+        kept[member_id] += [pair for _, pair in zip(range(count), unassigned, strict=False)]
     return {member_id: from_pairs(pairs) for member_id, pairs in kept.items()}
 
 
-_Place = tuple[TopicId, int]
-_Owners = dict[_Place, list[str]]
+_Partition = tuple[TopicId, int]
+_Owners = dict[_Partition, list[str]]
 
 
 def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitions]:
@@ -238,51 +240,53 @@ def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitio
     Args:
         assignable: the partitions that have share state.
     """
-    wanted = {
+    candidates = {
         member_id: _places(member.topic_ids, assignable)
         for member_id, member in spec.members.items()
     }
-    begun = _begin(wanted)
+    by_hash = _begin(candidates)
     if spec.homogeneous:
-        owners = _deal_evenly(spec, wanted, begun)
+        owners = _deal_evenly(spec, candidates, by_hash)
     else:
-        owners = _deal_unlike(spec, wanted, begun)
-    found: dict[str, list[_Place]] = {member_id: [] for member_id in spec.members}
-    for place, member_ids in owners.items():
+        owners = _deal_unlike(spec, candidates, by_hash)
+    by_member: dict[str, list[_Partition]] = {member_id: [] for member_id in spec.members}
+    for partition, member_ids in owners.items():
         for member_id in dict.fromkeys(member_ids):
-            found[member_id].append(place)
-    return {member_id: from_pairs(places) for member_id, places in found.items()}
+            by_member[member_id].append(partition)
+    return {member_id: from_pairs(partitions) for member_id, partitions in by_member.items()}
 
 
-def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Place]:
-    return [(each, number) for each in topic_ids for number in assignable.get(each, ())]
+def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Partition]:
+    return [
+        (topic_id, number) for topic_id in topic_ids for number in assignable.get(topic_id, ())
+    ]
 
 
-def _begin(wanted: Mapping[str, Sequence[_Place]]) -> _Owners:
+def _begin(candidates: Mapping[str, Sequence[_Partition]]) -> _Owners:
     """Give each member one partition, chosen by the hash of its id."""
-    begun: _Owners = {}
-    for member_id, places in wanted.items():
-        if places:
+    by_hash: _Owners = {}
+    for member_id, partitions in candidates.items():
+        if partitions:
             # Java's remainder has the sign of the hash; this is its absolute value.
-            place = places[abs(java_hash(member_id)) % len(places)]
-            begun.setdefault(place, []).append(member_id)
-    return begun
+            partition = partitions[abs(java_hash(member_id)) % len(partitions)]
+            by_hash.setdefault(partition, []).append(member_id)
+    return by_hash
 
 
 def _deal_evenly(
-    spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
+    spec: GroupSpec, candidates: Mapping[str, Sequence[_Partition]], by_hash: _Owners
 ) -> _Owners:
     """Assign the remaining partitions to members with equal subscriptions."""
-    places = next(iter(wanted.values()), ())
-    share = -(-len(places) // max(1, len(wanted)))
-    owners = {place: list(begun.get(place, ())) for place in places}
-    counts = Counter(member_id for member_ids in begun.values() for member_id in member_ids)
+    partitions = next(iter(candidates.values()), ())
+    share = -(-len(partitions) // max(1, len(candidates)))
+    owners = {partition: list(by_hash.get(partition, ())) for partition in partitions}
+    counts = Counter(member_id for member_ids in by_hash.values() for member_id in member_ids)
     for member_id, member in spec.members.items():
-        for place in pairs_of(member.assigned):
-            if place in owners and place not in begun and counts[member_id] < share:
-                owners[place].append(member_id)
+        for partition in pairs_of(member.assigned):
+            if partition in owners and partition not in by_hash and counts[member_id] < share:
+                owners[partition].append(member_id)
                 counts[member_id] += 1
-    turn = [member_id for member_id in wanted if counts[member_id] <= share]
+    turn = [member_id for member_id in candidates if counts[member_id] <= share]
     for member_ids in owners.values():
         if member_ids:
             continue
@@ -296,25 +300,27 @@ def _deal_evenly(
 
 
 def _deal_unlike(
-    spec: GroupSpec, wanted: Mapping[str, Sequence[_Place]], begun: _Owners
+    spec: GroupSpec, candidates: Mapping[str, Sequence[_Partition]], by_hash: _Owners
 ) -> _Owners:
     """Assign the remaining partitions to members with different subscriptions."""
-    owners = {place: list(member_ids) for place, member_ids in begun.items()}
+    owners = {partition: list(member_ids) for partition, member_ids in by_hash.items()}
     kept: _Owners = {}
     readers: dict[TopicId, list[str]] = {}
     for member_id, member in spec.members.items():
         for topic_id in member.topic_ids:
             readers.setdefault(topic_id, []).append(member_id)
-        for place in pairs_of(member.assigned):
-            if place in wanted[member_id] and place not in begun:
-                kept.setdefault(place, []).append(member_id)
+        for partition in pairs_of(member.assigned):
+            if partition in candidates[member_id] and partition not in by_hash:
+                kept.setdefault(partition, []).append(member_id)
     owners |= kept
     turns: dict[TopicId, int] = {}
-    for place in dict.fromkeys(place for places in wanted.values() for place in places):
-        if place in owners:
+    for partition in dict.fromkeys(
+        partition for partitions in candidates.values() for partition in partitions
+    ):
+        if partition in owners:
             continue
-        topic_id = place[0]
+        topic_id = partition[0]
         turn = turns.get(topic_id, 0)
-        owners[place] = [readers[topic_id][turn % len(readers[topic_id])]]
+        owners[partition] = [readers[topic_id][turn % len(readers[topic_id])]]
         turns[topic_id] = turn + 1
     return owners

@@ -37,7 +37,7 @@ _Committing: TypeAlias = ClassicGroup | ConsumerGroup | StreamsGroup
 class _Pending(NamedTuple):
     """An offset, and its position in the order of commits; None if a later commit replaced it."""
 
-    place: int
+    position: int
     offset: OffsetCommitted | None
 
 
@@ -51,24 +51,24 @@ class PendingOffsets:
 
     def __init__(self) -> None:
         self._producers: dict[ProducerId, dict[tuple[str, TopicPartition], _Pending]] = {}
-        self._places = 0
+        self._last_position = 0
 
     def add(self, record: PendingOffset) -> None:
         """Add an offset of a transaction."""
-        self._places += 1
+        self._last_position += 1
         offsets = self._producers.setdefault(record.producer_id, {})
-        offsets[_key(record.offset)] = _Pending(self._places, record.offset)
+        offsets[_key(record.offset)] = _Pending(self._last_position, record.offset)
 
     def supersede(self, offset: OffsetCommitted) -> None:
         """Replace the pending offsets of a partition, because the log has a later committed one."""
-        self._supersede(offset, self._places)
+        self._supersede(offset, self._last_position)
 
-    def _supersede(self, offset: OffsetCommitted, place: int) -> None:
+    def _supersede(self, offset: OffsetCommitted, position: int) -> None:
         key = _key(offset)
         for offsets in self._producers.values():
-            found = offsets.get(key)
-            if found is not None and found.place <= place:
-                offsets[key] = found._replace(offset=None)
+            pending = offsets.get(key)
+            if pending is not None and pending.position <= position:
+                offsets[key] = pending._replace(offset=None)
 
     def delete(self, deleted: OffsetCommitted) -> None:
         """Remove the pending offsets of a partition: the log has a later deletion of its offset."""
@@ -80,12 +80,12 @@ class PendingOffsets:
         ended = self._producers.pop(record.producer_id, {})
         if not record.committed:
             return ()
-        counting = []
-        for place, offset in ended.values():
+        committed = []
+        for position, offset in ended.values():
             if offset is not None:
-                self._supersede(offset, place)
-                counting.append(offset)
-        return counting
+                self._supersede(offset, position)
+                committed.append(offset)
+        return committed
 
     def values(self) -> Iterator[tuple[tuple[str, TopicPartition], CommittedOffset]]:
         """Yield the offsets by group and partition, except those that a later commit replaced."""
@@ -127,10 +127,10 @@ class OffsetTable:
             self._pending.add(record)
             return (record.group_id,)
         if isinstance(record, TransactionEnded):
-            counting = self._pending.end(record)
-            for each in counting:
-                self._take(each)
-            return [each.group_id for each in counting]
+            committed = self._pending.end(record)
+            for offset in committed:
+                self._take(offset)
+            return [offset.group_id for offset in committed]
         self._take(record)
         if record.value is None:
             self._pending.delete(record)
@@ -139,13 +139,13 @@ class OffsetTable:
         return (record.group_id,)
 
     def _take(self, record: OffsetCommitted) -> None:
-        label = TopicPartition(record.topic, record.partition)
+        partition = TopicPartition(record.topic, record.partition)
         if record.value is not None:
-            self._groups.setdefault(record.group_id, {})[label] = record.value
+            self._groups.setdefault(record.group_id, {})[partition] = record.value
             return
         offsets = self._groups.get(record.group_id)
         if offsets is not None:
-            offsets.pop(label, None)
+            offsets.pop(partition, None)
             if not offsets:
                 del self._groups[record.group_id]
 
@@ -168,7 +168,7 @@ class OffsetTable:
 
         A new topic with the same name may have offsets. They have the new topic id, and stay.
         """
-        gone = {
+        deleted = {
             (group_id, partition): None
             for (group_id, partition), value in (*self.all().items(), *self._pending.values())
             if partition.topic in topics
@@ -176,7 +176,7 @@ class OffsetTable:
         }
         return tuple(
             OffsetCommitted(group_id, topic, partition, None)
-            for group_id, (topic, partition) in gone
+            for group_id, (topic, partition) in deleted
         )
 
     def get(self, group_id: str, topic: str, partition: int) -> CommittedOffset | None:
@@ -221,12 +221,12 @@ def commit_offsets(
     expire_ms = (
         NO_TIMESTAMP if command.retention_ms == -1 else now.timestamp_ms + command.retention_ms
     )
-    for wanted in command.offsets:
-        too_large = _units(wanted.metadata) > table.limits.offset_metadata_max_bytes
+    for requested in command.offsets:
+        too_large = _units(requested.metadata) > table.limits.offset_metadata_max_bytes
         error = ErrorCode.OFFSET_METADATA_TOO_LARGE if too_large else ErrorCode.NONE
-        results.append(PartitionResult(wanted.topic, wanted.partition, error))
+        results.append(PartitionResult(requested.topic, requested.partition, error))
         if not too_large:
-            records.append(_record(command.group_id, wanted, now, expire_ms))
+            records.append(_record(command.group_id, requested, now, expire_ms))
     producer = command.producer
     written: Iterable[GroupRecord] = records
     if producer is not None:
@@ -279,7 +279,7 @@ def _check_member(
     if consumers is not None:
         consumers.check_commit(member_id, epoch, command.offsets, speaks_epochs=speaks)
     elif streams is not None:
-        partitions = [(each.topic, each.partition) for each in command.offsets]
+        partitions = [(offset.topic, offset.partition) for offset in command.offsets]
         streams.check_commit(member_id, epoch, partitions, speaks_epochs=speaks)
 
 
@@ -299,17 +299,17 @@ def _units(metadata: str | None) -> int:
 
 
 def _record(
-    group_id: str, wanted: OffsetToCommit, now: Moment, expire_ms: int
+    group_id: str, requested: OffsetToCommit, now: Moment, expire_ms: int
 ) -> OffsetCommitted:
     value = CommittedOffset(
-        wanted.offset,
-        wanted.leader_epoch,
-        wanted.metadata or "",
+        requested.offset,
+        requested.leader_epoch,
+        requested.metadata or "",
         now.timestamp_ms,
         expire_ms,
-        wanted.topic_id,
+        requested.topic_id,
     )
-    return OffsetCommitted(group_id, wanted.topic, wanted.partition, value)
+    return OffsetCommitted(group_id, requested.topic, requested.partition, value)
 
 
 def delete_offsets(
@@ -365,21 +365,21 @@ def expired_offsets(
     has another one for its partition.
     """
     group_id = group.group_id
-    mine = offsets.of_group(group_id)
+    committed = offsets.of_group(group_id)
     unstable = offsets.unstable(group_id)
-    if not mine:
+    if not committed:
         return (), not unstable
     if not _may_expire(group):
         return (), False
     retention_ms = table.limits.offsets_retention_ms
-    gone = tuple(
+    expired = tuple(
         OffsetCommitted(group_id, topic, partition, None)
-        for (topic, partition), value in mine.items()
+        for (topic, partition), value in committed.items()
         if not group.is_subscribed_to(topic)
         and (topic, partition) not in unstable
         and _is_expired(group, value, now.timestamp_ms, retention_ms)
     )
-    return gone, len(gone) == len(mine) and not unstable
+    return expired, len(expired) == len(committed) and not unstable
 
 
 def _may_expire(group: _Committing) -> bool:

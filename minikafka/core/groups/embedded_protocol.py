@@ -64,9 +64,9 @@ def read_assignment(data: bytes) -> EmbeddedAssignment | None:
 
 def assignment_bytes(version: int, topics: Iterable[tuple[str, tuple[int, ...]]]) -> bytes:
     """Return a ConsumerProtocolAssignment in the version that the member reads."""
-    given = tuple(topics)
-    parts = [INT16.pack(version), INT32.pack(len(given))]
-    for name, numbers in given:
+    assigned = tuple(topics)
+    parts = [INT16.pack(version), INT32.pack(len(assigned))]
+    for name, numbers in assigned:
         parts += [legacy_string(name), INT32.pack(len(numbers))]
         parts += [INT32.pack(number) for number in numbers]
     return b"".join([*parts, NULL_INT32])
@@ -88,8 +88,8 @@ def _count(reader: RecordReader) -> int:
 
 
 def _topic_partitions(reader: RecordReader) -> tuple[tuple[str, tuple[int, ...]], ...]:
-    found = []
+    topics = []
     for _ in range(_count(reader)):
         name = reader.string()
-        found.append((name, tuple(reader.int32() for _ in range(_count(reader)))))
-    return tuple(found)
+        topics.append((name, tuple(reader.int32() for _ in range(_count(reader)))))
+    return tuple(topics)

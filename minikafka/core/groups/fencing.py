@@ -24,7 +24,7 @@ A = TypeVar("A")
 
 
 def fence_members(
-    table: GroupTable, group: HeartbeatGroup, gone: Sequence[str], now: Moment, answer: A
+    table: GroupTable, group: HeartbeatGroup, member_ids: Sequence[str], now: Moment, answer: A
 ) -> Decision[A]:
     """Remove members. The next heartbeat of another member distributes their partitions or tasks.
 
@@ -32,25 +32,25 @@ def fence_members(
     If the records are not committed, the members stay, and get a new session.
 
     Args:
-        gone: the ids of the members.
+        member_ids: the ids of the members.
     """
     group_id = group.group_id
     converted = None
-    if isinstance(group, ConsumerGroup) and may_downgrade(table, group, gone):
-        converted = classic_records(table, group, gone, now)
+    if isinstance(group, ConsumerGroup) and may_downgrade(table, group, member_ids):
+        converted = classic_records(table, group, member_ids, now)
 
     def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
-            _expect_again(table, group_id, gone, then)
+            _expect_again(table, group_id, member_ids, then)
         elif converted is not None:
             classic_resumes(table, group_id, then)
 
     if converted is not None:
         return Decision(converted, answer, on_commit, replays=True)
-    for member_id in gone:
+    for member_id in member_ids:
         for kind in ("session", "revocation", "member-join", "member-sync"):
             table.timers.cancel((kind, group_id, member_id))
-    return Decision(group.fencing(gone, table.topics), answer, on_commit, replays=True)
+    return Decision(group.fencing(member_ids, table.topics), answer, on_commit, replays=True)
 
 
 def _expect_again(

@@ -71,14 +71,18 @@ def upgrade(
     if len(classic.members) > limits.max_size:
         raise _stays(classic, "the group size exceeds the consumer group maximum size.")
     taken: set[tuple[TopicId, int]] = set()
-    members = [_member(classic, each, table.topics, taken) for each in classic.members.values()]
+    members = [
+        _member(classic, member, table.topics, taken) for member in classic.members.values()
+    ]
     group_id = classic.group_id
     epoch = classic.generation_id
     names = [name for member in members for name in member.topic_names]
     written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
     stored = StoredEpoch(epoch, group_hash(table.topics, dict.fromkeys(names)))
     written.append(GroupEpoch(group_id, stored))
-    written += [TargetAssignment(group_id, each.member_id, each.assigned) for each in members]
+    written += [
+        TargetAssignment(group_id, member.member_id, member.assigned) for member in members
+    ]
     written.append(TargetEpoch(group_id, StoredTarget(epoch)))
     written += [member.assignment_record(group_id) for member in members]
     group = ConsumerGroup(group_id)
@@ -133,7 +137,7 @@ def _member(
         assigned=_once(by_topic_id(assignment.partitions, topics), taken),
         classic=ClassicMemberMetadata(
             member.session_timeout_ms,
-            tuple((each.name, each.metadata) for each in member.protocols),
+            tuple((protocol.name, protocol.metadata) for protocol in member.protocols),
         ),
     )
 
@@ -152,9 +156,9 @@ def _once(partitions: Partitions, taken: set[tuple[TopicId, int]]) -> Partitions
 
     DIVERGENCE(server-errors): Kafka fails on it.
     """
-    mine = [each for each in pairs_of(partitions) if each not in taken]
-    taken.update(mine)
-    return from_pairs(mine)
+    unowned = [pair for pair in pairs_of(partitions) if pair not in taken]
+    taken.update(unowned)
+    return from_pairs(unowned)
 
 
 # --- to a classic group ------------------------------------------------------------------
@@ -169,11 +173,13 @@ def may_downgrade(
         leaving: the ids of members that leave, all of them members of the consumer protocol.
         joining: the number of members that replace them.
     """
-    stay = [member for each, member in group.members.items() if each not in leaving]
-    size = len(stay) + joining
+    remaining = [
+        member for member_id, member in group.members.items() if member_id not in leaving
+    ]
+    size = len(remaining) + joining
     return (
-        all(member.classic is not None for member in stay)
-        and all(group.members[each].classic is None for each in leaving)
+        all(member.classic is not None for member in remaining)
+        and all(group.members[member_id].classic is None for member_id in leaving)
         and 0 < size <= table.limits.group_max_size
         and table.limits.consumer.downgrades
     )
@@ -192,7 +198,11 @@ def classic_records(
         leaving: the ids of members that the classic group does not contain.
         joining: a static member that replaces another, and the id of the other.
     """
-    members = {each: member for each, member in group.members.items() if each not in leaving}
+    members = {
+        member_id: member
+        for member_id, member in group.members.items()
+        if member_id not in leaving
+    }
     renamed = None
     targets: dict[str, Partitions] = dict(group.targets)
     if joining is not None:

@@ -105,7 +105,7 @@ class Program:
         """Return the steps that read a character or end, and are reached without reading."""
         seen = bytearray(len(self._steps))
         waiting = list(begin)
-        found = []
+        reached = []
         while waiting:
             number = waiting.pop()
             if seen[number]:
@@ -113,10 +113,10 @@ class Program:
             seen[number] = 1
             step = self._steps[number]
             if step.reads or not step.to:
-                found.append(number)
+                reached.append(number)
             elif step.check is None or step.check(text, position):
                 waiting += step.to
-        return found
+        return reached
 
 
 _SIZE = 128
@@ -193,8 +193,8 @@ def unicode_class(name: str) -> int | None:
     if name == "Any":
         return ALL
     if name[:1] in _CATEGORIES and name[1:] in ("", *_CATEGORIES[name[0]]):
-        found = (chr(code) for code in range(_SIZE))
-        return _of(char for char in found if unicodedata.category(char).startswith(name))
+        chars = (chr(code) for code in range(_SIZE))
+        return _of(char for char in chars if unicodedata.category(char).startswith(name))
     if name not in _SCRIPTS:
         return None
     if name == "Latin":
@@ -236,11 +236,11 @@ class CharacterReader:
 
     def _until(self, end: str) -> str | None:
         """Read to the next `end`, and return the text before it; None if there is no `end`."""
-        found = self._text.find(end, self._at)
-        if found < 0:
+        position = self._text.find(end, self._at)
+        if position < 0:
             return None
-        text = self._text[self._at : found]
-        self._at = found + len(end)
+        text = self._text[self._at : position]
+        self._at = position + len(end)
         return text
 
     def _escaped_class(self) -> int | None:
@@ -324,10 +324,10 @@ class CharacterReader:
         if begin < self._last_posix_end and self._skip("[:"):
             name = self._until(":]")
             if name is not None:
-                found = POSIX.get(name.removeprefix("^"))
-                if found is None:
+                mask = POSIX.get(name.removeprefix("^"))
+                if mask is None:
                     raise RegexError(INVALID_RANGE)
-                return ALL & ~found if name.startswith("^") else found
+                return ALL & ~mask if name.startswith("^") else mask
             self._at = begin
         if self._skip("\\"):
             known = self._escaped_class()
@@ -537,9 +537,9 @@ class _Parser(CharacterReader):
                 return low, high
         begin = self._at
         if self._skip("{"):
-            found = self._counts()
-            if found is not None:
-                return found
+            counts = self._counts()
+            if counts is not None:
+                return counts
         self._at = begin
         return None
 
@@ -585,9 +585,9 @@ class _Parser(CharacterReader):
 
     def _is_counts(self) -> bool:
         begin = self._at
-        found = self._bounds()
+        bounds = self._bounds()
         self._at = begin
-        return found is not None
+        return bounds is not None
 
     def _char(self, mask: int) -> Part:
         return self._build.char(folded(mask) if self._flags.fold else mask)
@@ -598,10 +598,10 @@ class _Parser(CharacterReader):
             if self._skip("P<") or self._skip("<"):
                 self._name()
             else:
-                found = self._group_flags()
-                if found is None:
+                group_flags = self._group_flags()
+                if group_flags is None:
                     return None
-                flags = found
+                flags = group_flags
         part = self.alternatives(flags)
         if not self._skip(")"):
             raise RegexError(MISSING_PAREN)
@@ -645,8 +645,8 @@ class _Parser(CharacterReader):
         if char in checks:
             self._at += 1
             return self._build.check(checks[char])
-        found = self._escaped_class()
-        return self._char(mask_of(self._escaped_code()) if found is None else found)
+        mask = self._escaped_class()
+        return self._char(mask_of(self._escaped_code()) if mask is None else mask)
 
 
 def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:

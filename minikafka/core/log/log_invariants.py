@@ -113,13 +113,13 @@ def check_producers(
         batches: of the log, from the log start offset on.
     """
     start = max(log_start_offset, gaps_below)
-    anew = ProducerStates(batches)
-    said = anew.entries
+    replayed = ProducerStates(batches)
+    replayed_entries = replayed.entries
     known = producers.entries
     for producer_id, entry in known.items():
-        gone = producer_id not in said and entry.last_offset >= start
+        gone = producer_id not in replayed_entries and entry.last_offset >= start
         _require(not gone, f"producer {producer_id} is known, and not in the log")
-    for producer_id, entry in said.items():
+    for producer_id, entry in replayed_entries.items():
         if entry.last_offset >= start:
             have = known.get(producer_id)
             _require(have is not None, f"producer {producer_id} is not known")
@@ -131,7 +131,7 @@ def check_producers(
                 wrong,
             )
     aborted = producers.transactions.aborted
-    expected_aborted = anew.transactions.aborted
+    expected_aborted = replayed.transactions.aborted
     _require(
         [transaction[:3] for transaction in aborted if transaction.first_offset >= start]
         == [
@@ -144,7 +144,7 @@ def check_producers(
 
 
 def _producer_state_from(
-    entry: ProducerEntry, said: ProducerEntry, start: Offset
+    entry: ProducerEntry, replayed_entries: ProducerEntry, start: Offset
 ) -> tuple[object, ...]:
     """Return the producer state to compare, from `start` on; earlier batches may be lost."""
     batches = [kept for kept in entry.batches if kept[2] >= start]
@@ -152,7 +152,7 @@ def _producer_state_from(
     return (
         entry.producer_epoch,
         entry.last_offset,
-        entry.coordinator_epoch if said.coordinator_epoch >= 0 else None,
+        entry.coordinator_epoch if replayed_entries.coordinator_epoch >= 0 else None,
         None if opened is None else max(opened, start),
         batches,
     )

@@ -422,12 +422,14 @@ class ProducerStates:
         if not cut:
             return
         # An entry has dropped its older batches, so it must be replayed, not rolled back.
-        anew = ProducerStates() if earlier is None else earlier
+        replayed = ProducerStates() if earlier is None else earlier
         for batch in batches:  # may raise, so nothing changes before
             if batch.producer_id in cut:
-                anew.take(batch)
+                replayed.take(batch)
         self.entries = {key: entry for key, entry in old.items() if key not in cut}
-        self.entries.update({key: anew.entries[key] for key in anew.entries if key in cut})
+        self.entries.update(
+            {key: replayed.entries[key] for key in replayed.entries if key in cut}
+        )
         starts = [entry.transaction_start for entry in self.entries.values()]
         self.transactions.truncate(
             end_offset, [first_offset for first_offset in starts if first_offset is not None]

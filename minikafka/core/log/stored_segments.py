@@ -133,7 +133,7 @@ class StoredSegments(Segments):
         start = segment.base_offset
         end = segment.next_offset
         aborted = producers.transactions.aborted
-        mine = [
+        in_segment = [
             transaction for transaction in aborted if start <= transaction.last_offset < end
         ]
-        write_aborted(self._storage, self._log_name, self._base_offsets, start, mine)
+        write_aborted(self._storage, self._log_name, self._base_offsets, start, in_segment)

@@ -36,7 +36,7 @@ class AclDeletion(Struct, frozen=True):
 
 
 def create_acls(
-    image: MetadataImage, wanted: tuple[Acl, ...]
+    image: MetadataImage, acls: tuple[Acl, ...]
 ) -> Decision[tuple[KafkaError | None, ...]]:
     """Create ACLs, or reject each with an error. An ACL that exists is not created again.
 
@@ -46,7 +46,7 @@ def create_acls(
     present = image.acls or ()
     created: dict[Acl, None] = {}
     results: list[KafkaError | None] = []
-    for acl in wanted:
+    for acl in acls:
         try:
             _check(image, acl)
         except KafkaError as error:
@@ -113,13 +113,13 @@ def delete_acls(
     """
     deleted: dict[Acl, None] = {}
     results = []
-    for each in filters:
+    for acl_filter in filters:
         try:
-            _check_filter(each)
+            _check_filter(acl_filter)
         except KafkaError as error:
             results.append(AclDeletion((), error.code, error.message))
             continue
-        matching = describe_acls(image, each)
+        matching = describe_acls(image, acl_filter)
         deleted.update(dict.fromkeys(matching))
         if len(deleted) > CHANGES_MAX:
             raise invalid_request(
@@ -129,18 +129,21 @@ def delete_acls(
     return Decision(tuple(AclRemoved(*acl) for acl in deleted), tuple(results))
 
 
-def _check_filter(given: AclFilter) -> None:
+def _check_filter(acl_filter: AclFilter) -> None:
     if not (
-        _known(ResourceType, given.resource_type) and _known(PatternType, given.pattern_type)
+        _known(ResourceType, acl_filter.resource_type)
+        and _known(PatternType, acl_filter.pattern_type)
     ):
         raise invalid_request("Unknown patternFilter.")
-    if not (_known(Operation, given.operation) and _known(Permission, given.permission)):
+    if not (
+        _known(Operation, acl_filter.operation) and _known(Permission, acl_filter.permission)
+    ):
         raise invalid_request("Unknown entryFilter.")
 
 
-def describe_acls(image: MetadataImage, wanted: AclFilter) -> tuple[Acl, ...]:
+def describe_acls(image: MetadataImage, acl_filter: AclFilter) -> tuple[Acl, ...]:
     """Return the ACLs that a filter matches, sorted by resource."""
-    return tuple(sorted(acl for acl in image.acls or () if wanted.matches(acl)))
+    return tuple(sorted(acl for acl in image.acls or () if acl_filter.matches(acl)))
 
 
 def _known(kind: type[E], number: int) -> E:

@@ -50,8 +50,8 @@ def reassigned(partition: PartitionImage, target: tuple[BrokerId, ...]) -> Assig
     If another reassignment is ongoing, all its replicas count as current ones. As in Kafka, if
     the new target adds or removes no replicas, the previous `adding` or `removing` stays.
     """
-    removing = tuple(sorted(each for each in partition.replicas if each not in target))
-    adding = tuple(sorted(each for each in target if each not in partition.replicas))
+    removing = tuple(sorted(replica for replica in partition.replicas if replica not in target))
+    adding = tuple(sorted(replica for replica in target if replica not in partition.replicas))
     return Assignment(
         (*target, *removing), adding or partition.adding, removing or partition.removing
     )
@@ -74,8 +74,10 @@ def maybe_complete_reassignment(
     """
     wanted = Assignment.of(partition) if assignment is None else assignment
     if wanted.in_progress:
-        targets = tuple(each for each in wanted.replicas if each not in wanted.removing)
-        left = tuple(each for each in isr if each not in wanted.removing)
+        targets = tuple(
+            replica for replica in wanted.replicas if replica not in wanted.removing
+        )
+        left = tuple(replica for replica in isr if replica not in wanted.removing)
         awaited = targets if len(wanted.adding) < len(wanted.removing) else wanted.adding
         if targets and left and all(replica in left for replica in awaited):
             wanted = Assignment(targets)
@@ -92,8 +94,10 @@ def reverted(partition: PartitionImage) -> tuple[Assignment, tuple[BrokerId, ...
     Added replicas are removed, and replicas that were to be removed stay. It is unclean if only
     added replicas are in sync: the first remaining replica then becomes the ISR.
     """
-    replicas = tuple(each for each in partition.replicas if each not in partition.adding)
-    isr = tuple(each for each in partition.isr if each not in partition.adding)
+    replicas = tuple(
+        replica for replica in partition.replicas if replica not in partition.adding
+    )
+    isr = tuple(replica for replica in partition.isr if replica not in partition.adding)
     if isr:
         return Assignment(replicas), isr, False
     if not replicas:

@@ -49,10 +49,10 @@ def check_broker_change(
     for op in resource.ops:
         _check_operation(op)
     present = {} if replaces else image.configs.get((BROKER_RESOURCE, resource.name), {})
-    wanted = _after(present, resource.ops)
-    _check_names(wanted)
+    new_configs = _after(present, resource.ops)
+    _check_names(new_configs)
     try:
-        for name, text in wanted.items():
+        for name, text in new_configs.items():
             plain = _OF_LISTENER.sub(r"\1", name)
             key = BROKER_KEYS.get(plain) or DYNAMIC_KEYS.get(plain)
             if key is not None:
@@ -61,9 +61,9 @@ def check_broker_change(
             _refuse(
                 "Cannot update these configs at default cluster level, broker id must be "
                 "specified",
-                [name for name in wanted if _is_per_broker(name)],
+                [name for name in new_configs if _is_per_broker(name)],
             )
-        after = _config_with(image, resource.name, wanted)
+        after = _config_with(image, resource.name, new_configs)
         if receiver is not None:
             check_reconfiguration(image.broker_config(), after)
     except ConfigError as error:
@@ -94,17 +94,17 @@ def _check_operation(op: ConfigOp) -> None:
 
 def _after(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
     """Return the configs of the resource after `ops`."""
-    wanted = dict(present)
+    new_configs = dict(present)
     for op in ops:
         if op.op == OpType.DELETE:
-            wanted.pop(op.name, None)
+            new_configs.pop(op.name, None)
         elif op.value is not None:
             text = op.value
             if op.op != OpType.SET:
-                before = wanted.get(op.name, BROKER_KEYS[op.name].default or "")
+                before = new_configs.get(op.name, BROKER_KEYS[op.name].default or "")
                 text = change_list(before, op)
-            wanted[op.name] = text
-    return wanted
+            new_configs[op.name] = text
+    return new_configs
 
 
 def change_list(before: str, op: ConfigOp) -> str:
@@ -118,18 +118,18 @@ def change_list(before: str, op: ConfigOp) -> str:
     return ",".join(parts)
 
 
-def _check_names(wanted: Mapping[str, str]) -> None:
+def _check_names(new_configs: Mapping[str, str]) -> None:
     """Check that these configs can change while brokers run."""
     fixed = [
         name
-        for name in wanted
+        for name in new_configs
         if name in BROKER_KEYS and BROKER_KEYS[name].mode is UpdateMode.READ_ONLY
     ]
     _refuse("Cannot update these configs dynamically", fixed)
     _refuse(
         "These security configs can be dynamically updated only per-listener using the listener "
         "prefix",
-        [name for name in wanted if name.startswith(_STORES)],
+        [name for name in new_configs if name.startswith(_STORES)],
     )
 
 
@@ -145,12 +145,14 @@ def _refuse(reason: str, names: list[str]) -> None:
         raise invalid_request(f"{reason}: [{', '.join(names)}]")
 
 
-def _config_with(image: MetadataImage, name: str, wanted: Mapping[str, str]) -> BrokerConfig:
-    """Return this broker's config as it would be if the resource had the configs `wanted`."""
+def _config_with(
+    image: MetadataImage, name: str, new_configs: Mapping[str, str]
+) -> BrokerConfig:
+    """Return this broker's config as it would be if the resource had the configs `new_configs`."""
     config = image.static_config
     own = image.configs.get((BROKER_RESOURCE, str(config.node_id)), {})
     default = image.configs.get((BROKER_RESOURCE, ""), {})
-    layers = {**default, **wanted} if name else {**wanted, **own}
+    layers = {**default, **new_configs} if name else {**new_configs, **own}
     return config.with_overrides(
-        {each: text for each, text in layers.items() if each in BROKER_KEYS}
+        {key: text for key, text in layers.items() if key in BROKER_KEYS}
     )

@@ -116,7 +116,7 @@ def alter_client_quotas(
     results: dict[NamedEntity, QuotaResult] = {}
     for alteration in command.alterations:
         # As in Kafka, the last name counts if a type is named twice.
-        entity = tuple(sorted(dict(alteration.entity).items(), key=lambda each: each[0]))
+        entity = tuple(sorted(dict(alteration.entity).items(), key=lambda item: item[0]))
         try:
             values = dict(alteration.values)
             if entity in results or len(values) < len(alteration.values):
@@ -199,10 +199,10 @@ def describe_client_quotas(
         KafkaError: INVALID_REQUEST or UNSUPPORTED_VERSION if a filter is invalid.
     """
     wanted: dict[str, str | None] = {}
-    for each in filters:
-        _check_filter(each, wanted)
-        wanted[each.entity_type] = (
-            None if each.match_type == MATCH_SPECIFIED else each.match or ""
+    for quota_filter in filters:
+        _check_filter(quota_filter, wanted)
+        wanted[quota_filter.entity_type] = (
+            None if quota_filter.match_type == MATCH_SPECIFIED else quota_filter.match or ""
         )
     if "ip" in wanted and len(wanted) > 1:
         raise invalid_request(
@@ -216,28 +216,28 @@ def describe_client_quotas(
     ]
 
 
-def _check_filter(given: QuotaFilter, earlier: Mapping[str, str | None]) -> None:
-    kind = given.entity_type
-    match = given.match
+def _check_filter(quota_filter: QuotaFilter, earlier: Mapping[str, str | None]) -> None:
+    kind = quota_filter.entity_type
+    match = quota_filter.match
     if not kind:
         raise invalid_request("Invalid empty entity type.")
     if kind in earlier:
         raise invalid_request(f"Entity type {kind} cannot appear more than once in the filter.")
     if kind not in _ENTITY_TYPES:
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, f"Unsupported entity type {kind}")
-    if given.match_type == MATCH_EXACT:
+    if quota_filter.match_type == MATCH_EXACT:
         if match is None:
             raise invalid_request(
                 "Request specified MATCH_TYPE_EXACT, but set match string to null."
             )
-    elif given.match_type in (MATCH_DEFAULT, MATCH_SPECIFIED):
-        name = "DEFAULT" if given.match_type == MATCH_DEFAULT else "SPECIFIED"
+    elif quota_filter.match_type in (MATCH_DEFAULT, MATCH_SPECIFIED):
+        name = "DEFAULT" if quota_filter.match_type == MATCH_DEFAULT else "SPECIFIED"
         if match is not None:
             raise invalid_request(
                 f"Request specified MATCH_TYPE_{name}, but also specified a match string."
             )
     else:
-        raise invalid_request(f"Unknown match type {given.match_type}")
+        raise invalid_request(f"Unknown match type {quota_filter.match_type}")
 
 
 def _fits(entity: QuotaEntity, wanted: Mapping[str, str | None], *, strict: bool) -> bool:

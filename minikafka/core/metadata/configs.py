@@ -182,7 +182,7 @@ def _alter_resource(
 ) -> list[ConfigChanged]:
     """Return the records of one resource; raises KafkaError if any change is invalid."""
     current = image.configs.get((resource.resource_type, resource.name), {})
-    wanted = dict(current)
+    new_configs = dict(current)
     records = []
     ops = resource.ops
     if replaces:
@@ -198,22 +198,22 @@ def _alter_resource(
         if value != current.get(op.name) or resource.resource_type == BROKER_RESOURCE:
             records.append(ConfigChanged(resource.resource_type, resource.name, op.name, value))
         if value is None:
-            wanted.pop(op.name, None)
+            new_configs.pop(op.name, None)
         else:
-            wanted[op.name] = value
-    _check_values(image, resource, wanted)
+            new_configs[op.name] = value
+    _check_values(image, resource, new_configs)
     return records
 
 
 def _check_values(
-    image: MetadataImage, resource: ConfigResource, wanted: Mapping[str, str]
+    image: MetadataImage, resource: ConfigResource, new_configs: Mapping[str, str]
 ) -> None:
     """Raise KafkaError unless these configs are valid for the resource."""
     if resource.resource_type == TOPIC_RESOURCE:
         if not resource.name:
             raise invalid_request("Default topic resources are not allowed.")
         check_topic_name(resource.name)
-        check_topic_configs(image.broker_config(), wanted)
+        check_topic_configs(image.broker_config(), new_configs)
         if resource.name not in image.topics:
             raise KafkaError(
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -223,19 +223,19 @@ def _check_values(
         if resource.resource_type == GROUP_RESOURCE:  # the group need not exist
             if not resource.name:
                 raise invalid_request("Default group resources are not allowed.")
-            check_group_config(image.broker_config(), wanted)
+            check_group_config(image.broker_config(), new_configs)
         if resource.resource_type == CLIENT_METRICS_RESOURCE:
-            _check_client_metrics(resource.name, wanted)
+            _check_client_metrics(resource.name, new_configs)
     except ConfigError as error:
         raise invalid_config(str(error)) from error
 
 
-def _check_client_metrics(name: str, wanted: Mapping[str, str]) -> None:
+def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
     """Raise KafkaError or ConfigError unless these configs are valid for a subscription."""
     from minikafka.core.base import config_client_metrics  # few clusters need it
 
     try:
-        config_client_metrics.check_client_metrics(name, wanted)
+        config_client_metrics.check_client_metrics(name, new_configs)
     except config_client_metrics.ClientMetricsError as error:
         raise invalid_request(str(error)) from error
 

@@ -74,7 +74,7 @@ def principal_of(text: str) -> Principal:
 
 
 def create_token(
-    image: MetadataImage, wanted: NewToken, token_id: str, now_ms: int
+    image: MetadataImage, new_token: NewToken, token_id: str, now_ms: int
 ) -> Decision[DelegationToken]:
     """Create a token.
 
@@ -84,13 +84,13 @@ def create_token(
     config = image.static_config
     _check_enabled(config)
     lifetime_ms = config.get_int("delegation.token.max.lifetime.ms")
-    if wanted.lifetime_ms > 0:
-        lifetime_ms = min(lifetime_ms, wanted.lifetime_ms)
+    if new_token.lifetime_ms > 0:
+        lifetime_ms = min(lifetime_ms, new_token.lifetime_ms)
     until_ms = min(_TIME_MAX, now_ms + lifetime_ms)
     token = DelegationToken(
-        str(wanted.owner),
-        str(wanted.requester),
-        tuple(map(str, wanted.renewers)),
+        str(new_token.owner),
+        str(new_token.requester),
+        tuple(map(str, new_token.renewers)),
         issued_ms=now_ms,
         expires_ms=min(until_ms, now_ms + config.get_int("delegation.token.expiry.time.ms")),
         expires_ms_max=until_ms,
@@ -139,12 +139,12 @@ def expire_token(
 
 def remove_expired_tokens(image: MetadataImage, now_ms: int) -> Decision[None]:
     """Delete all tokens that have expired."""
-    gone: tuple[MetadataRecord, ...] = tuple(
+    records: tuple[MetadataRecord, ...] = tuple(
         DelegationTokenRemoved(token_id)
         for token_id, token in image.delegation_tokens.items()
         if _has_expired(token, now_ms)
     )
-    return Decision(gone, None)
+    return Decision(records, None)
 
 
 def describe_tokens(
@@ -159,12 +159,12 @@ def describe_tokens(
         owners: only those that one of these owns, has requested or may renew; None for all.
         may_see: returns True if an ACL allows it, for the id and the owner of a token.
     """
-    names = None if owners is None else {str(each) for each in owners}
+    names = None if owners is None else {str(owner) for owner in owners}
     for token_id, token in image.delegation_tokens.items():
-        people = {token.owner, token.requester, *token.renewers}
-        if names is not None and names.isdisjoint(people):
+        principals = {token.owner, token.requester, *token.renewers}
+        if names is not None and names.isdisjoint(principals):
             continue
-        if str(user) in people or may_see(token_id, principal_of(token.owner)):
+        if str(user) in principals or may_see(token_id, principal_of(token.owner)):
             yield token_id, token
 
 

@@ -72,7 +72,7 @@ class _Sources:
     def synonyms(self, name: str, *, sensitive: bool = False) -> list[ConfigSynonym]:
         """Return the configs that determine broker config `name`, in order of precedence."""
         family = dict.fromkeys(_FAMILY.get(name, (name, _OF_LISTENER.sub(r"\1", name))))
-        found = [
+        entries = [
             ConfigSynonym(member, None if sensitive else layer[member], source)
             for source, layer in self._layers
             for member in family
@@ -82,11 +82,11 @@ class _Sources:
             key = BROKER_KEYS.get(member)
             if key is not None and key.default is not None:
                 value = None if sensitive else key.default
-                found.append(ConfigSynonym(member, value, DEFAULT_SOURCE))
+                entries.append(ConfigSynonym(member, value, DEFAULT_SOURCE))
         # Kafka omits synonyms before the first one with the config's own name.
-        for index, synonym in enumerate(found):
+        for index, synonym in enumerate(entries):
             if synonym.name == name:
-                return found[index:]
+                return entries[index:]
         return []
 
 

@@ -109,20 +109,20 @@ def elect_leaders(
         raise KafkaError(
             ErrorCode.INVALID_REQUEST, f"Unknown election type {command.election_type}"
         )
-    every = command.partitions is None
+    for_all_partitions = command.partitions is None
     records: list[MetadataRecord] = []
     results = []
     # For partitions named twice: a second election would not see the result of the first.
     done: dict[tuple[str, int], None] = {}
-    existing = ((each.name, number) for each, number, _ in all_partitions(image))
-    for topic, number in existing if every else command.partitions or ():
+    existing = ((topic_image.name, number) for topic_image, number, _ in all_partitions(image))
+    for topic, number in existing if for_all_partitions else command.partitions or ():
         try:
             if (topic, number) in done:
                 raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
             done[topic, number] = None
             records.append(_elect(image, topic, number, command.election_type))
         except KafkaError as error:
-            if not every or error.code is not ErrorCode.ELECTION_NOT_NEEDED:
+            if not for_all_partitions or error.code is not ErrorCode.ELECTION_NOT_NEEDED:
                 results.append(ElectionResult(topic, number, error.code, error.message))
         else:
             results.append(ElectionResult(topic, number))
@@ -133,17 +133,17 @@ def _elect(
     image: MetadataImage, topic: str, number: int, election_type: int
 ) -> PartitionChanged:
     """Return the record of one election; raise KafkaError if there is none."""
-    found = image.topics.get(topic)
-    if found is None:
+    topic_image = image.topics.get(topic)
+    if topic_image is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such topic as {topic}")
-    if not 0 <= number < len(found.partitions):
+    if not 0 <= number < len(topic_image.partitions):
         raise KafkaError(
             ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such partition as {topic}-{number}"
         )
     preferred = election_type == ElectionType.PREFERRED
-    if not _is_needed(found.partitions[number], preferred=preferred):
+    if not _is_needed(topic_image.partitions[number], preferred=preferred):
         raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
-    record = change_in(image, found, number, unclean=not preferred, preferred=preferred)
+    record = change_in(image, topic_image, number, unclean=not preferred, preferred=preferred)
     if record is not None:
         return record
     if preferred:

@@ -140,8 +140,10 @@ class MetadataImage(MetadataContent, frozen=True):
 
     def addresses(self, listener: str) -> dict[BrokerId, tuple[str, int]]:
         """Return host and port of each registered broker that has a listener of this name."""
-        found = {broker_id: each.address(listener) for broker_id, each in self.brokers.items()}
-        return {broker_id: address for broker_id, address in found.items() if address}
+        by_broker = {
+            broker_id: broker.address(listener) for broker_id, broker in self.brokers.items()
+        }
+        return {broker_id: address for broker_id, address in by_broker.items() if address}
 
     def is_active(self, broker_id: BrokerId) -> bool:
         """Return True if the broker is registered, unfenced and not shutting down."""

@@ -67,7 +67,12 @@ class BrokerImage(Struct, frozen=True):
         if not listener or (listener == DEFAULT_LISTENER and not self.listeners):
             return self.host, self.port
         return next(
-            ((each.host, each.port) for each in self.listeners if each.name == listener), None
+            (
+                (endpoint.host, endpoint.port)
+                for endpoint in self.listeners
+                if endpoint.name == listener
+            ),
+            None,
         )
 
     @property

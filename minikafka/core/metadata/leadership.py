@@ -307,11 +307,11 @@ def all_partitions(image: MetadataImage) -> Iterator[tuple[TopicImage, int, Part
 
 
 def fence_changes(
-    image: MetadataImage, gone: BrokerId, *, lost_records: bool = False
+    image: MetadataImage, fenced_id: BrokerId, *, lost_records: bool = False
 ) -> list[PartitionChanged]:
-    """Return the records that remove `gone` from every ISR, and elect other leaders.
+    """Return the records that remove `fenced_id` from every ISR, and elect other leaders.
 
-    They are sorted by topic and partition. It does not matter whether `gone` is alive in
+    They are sorted by topic and partition. It does not matter whether `fenced_id` is alive in
     `image`.
 
     Args:
@@ -320,33 +320,33 @@ def fence_changes(
     """
 
     def is_alive(broker_id: BrokerId) -> bool:
-        return broker_id != gone and image.is_active(broker_id)
+        return broker_id != fenced_id and image.is_active(broker_id)
 
     records = []
-    ineligible = (gone,) if lost_records else ()
+    ineligible = (fenced_id,) if lost_records else ()
     for topic, number, state in all_partitions(image):
-        if gone in state.isr or (lost_records and gone in state.elr):
-            isr = tuple(replica for replica in state.isr if replica != gone)
+        if fenced_id in state.isr or (lost_records and fenced_id in state.elr):
+            isr = tuple(replica for replica in state.isr if replica != fenced_id)
             record = change_in(image, topic, number, isr, is_alive, unclean_shutdown=ineligible)
             if record is not None:
                 records.append(record)
     return records
 
 
-def unfence_changes(image: MetadataImage, back: BrokerId) -> list[PartitionChanged]:
-    """Return the records that elect leaders for partitions without one, now that `back` is alive.
+def unfence_changes(image: MetadataImage, unfenced_id: BrokerId) -> list[PartitionChanged]:
+    """Return the records that elect leaders for partitions without one, now that `unfenced_id` is alive.
 
     DIVERGENCE(empty-disk-elected): Kafka does not elect a broker with a new disk at this moment.
     """
 
     def is_alive(broker_id: BrokerId) -> bool:
-        return broker_id == back or image.is_active(broker_id)
+        return broker_id == unfenced_id or image.is_active(broker_id)
 
     return [
         record
         for topic, number, state in all_partitions(image)
         if not state.has_leader
-        and back in state.replicas
+        and unfenced_id in state.replicas
         and (record := change_in(image, topic, number, is_alive=is_alive))
     ]
 

@@ -282,8 +282,8 @@ def listener_records(
 ) -> list[ListenerRegistered]:
     """Return the records that follow a `BrokerRegistered`."""
     return [
-        ListenerRegistered(broker_id, broker_epoch, each.name, each.host, each.port)
-        for each in listeners
+        ListenerRegistered(broker_id, broker_epoch, listener.name, listener.host, listener.port)
+        for listener in listeners
     ]
 
 

@@ -139,7 +139,7 @@ def _cancelled(
 
 def _check_factor(partition: PartitionImage, target: tuple[BrokerId, ...]) -> None:
     """Raise KafkaError unless `target` keeps the replication factor."""
-    present = sum(each not in partition.removing for each in partition.replicas)
+    present = sum(replica not in partition.removing for replica in partition.replicas)
     if present != len(target):
         raise KafkaError(
             ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -156,12 +156,12 @@ def ongoing_reassignments(
     """
     if wanted is None:
         wanted = [(topic.name, number) for topic, number, _ in all_partitions(image)]
-    found = []
+    ongoing = []
     for name, number in wanted:
         topic = image.topics.get(name)
         if topic is None or not 0 <= number < len(topic.partitions):
             continue
         assignment = Assignment.of(topic.partitions[number])
         if assignment.in_progress:
-            found.append(OngoingReassignment(name, number, assignment))
-    return found
+            ongoing.append(OngoingReassignment(name, number, assignment))
+    return ongoing

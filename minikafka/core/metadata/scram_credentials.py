@@ -69,47 +69,47 @@ def alter_scram_credentials(
     """Change the credential of each user, or reject the change."""
     changes: dict[str, MetadataRecord] = {}
     refused: dict[str, KafkaError] = {}
-    wanted: tuple[ScramDeletion | ScramUpsertion, ...] = (
+    requested: tuple[ScramDeletion | ScramUpsertion, ...] = (
         *command.deletions,
         *command.upsertions,
     )
-    for each in wanted:
-        if each.user in refused:
+    for change in requested:
+        if change.user in refused:
             continue
         try:
-            if changes.pop(each.user, None) is not None:
+            if changes.pop(change.user, None) is not None:
                 raise KafkaError(
                     ErrorCode.DUPLICATE_RESOURCE,
                     "A user credential cannot be altered twice in the same request",
                 )
-            changes[each.user] = _change(image, each)
+            changes[change.user] = _change(image, change)
         except KafkaError as error:
-            refused[each.user] = error
+            refused[change.user] = error
     results = [ScramUser(user) for user in changes]
     results += [ScramUser(user, error.code, error.message) for user, error in refused.items()]
     return Decision(tuple(changes.values()), tuple(results))
 
 
-def _change(image: MetadataImage, wanted: ScramDeletion | ScramUpsertion) -> MetadataRecord:
+def _change(image: MetadataImage, change: ScramDeletion | ScramUpsertion) -> MetadataRecord:
     """Return the record of one change; raise KafkaError if it is invalid."""
-    user = wanted.user
-    mechanism = wanted.mechanism
+    user = change.user
+    mechanism = change.mechanism
     if not user:
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Username must not be empty")
     if mechanism not in _HASHES:
         raise KafkaError(ErrorCode.UNSUPPORTED_SASL_MECHANISM, "Unknown SCRAM mechanism")
-    if isinstance(wanted, ScramDeletion):
+    if isinstance(change, ScramDeletion):
         if (user, mechanism) not in image.scram_credentials:
             raise KafkaError(
                 ErrorCode.RESOURCE_NOT_FOUND,
                 "Attempt to delete a user credential that does not exist",
             )
         return ScramCredentialRemoved(user, mechanism)
-    if wanted.iterations < ITERATIONS_MIN:
+    if change.iterations < ITERATIONS_MIN:
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Too few iterations")
-    if wanted.iterations > ITERATIONS_MAX:
+    if change.iterations > ITERATIONS_MAX:
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Too many iterations")
-    credential = _credential(mechanism, wanted.salted_password, wanted.salt, wanted.iterations)
+    credential = _credential(mechanism, change.salted_password, change.salt, change.iterations)
     return ScramCredentialSet(user, mechanism, *astuple(credential))
 
 
@@ -136,18 +136,20 @@ def scram_credential(
 
 def describe_scram_credentials(image: MetadataImage, users: Sequence[str]) -> list[ScramUser]:
     """Return the mechanisms and iterations of these users; of all if there are no names."""
-    found: dict[str, dict[int, int]] = {}
+    by_user: dict[str, dict[int, int]] = {}
     for (user, mechanism), credential in image.scram_credentials.items():
-        found.setdefault(user, {})[mechanism] = credential.iterations
+        by_user.setdefault(user, {})[mechanism] = credential.iterations
     if not users:
-        return [ScramUser(user, iterations=iterations) for user, iterations in found.items()]
+        return [ScramUser(user, iterations=iterations) for user, iterations in by_user.items()]
     return [
-        _described(user, found.get(user), is_repeated=users.count(user) > 1)
+        _described(user, by_user.get(user), is_repeated=users.count(user) > 1)
         for user in dict.fromkeys(users)
     ]
 
 
-def _described(user: str, found: Mapping[int, int] | None, *, is_repeated: bool) -> ScramUser:
+def _described(
+    user: str, iterations: Mapping[int, int] | None, *, is_repeated: bool
+) -> ScramUser:
     if is_repeated:
         return ScramUser(
             user,
@@ -155,10 +157,10 @@ def _described(user: str, found: Mapping[int, int] | None, *, is_repeated: bool)
             "Cannot describe SCRAM credentials for the same user twice in a single request: "
             f"{user}",
         )
-    if found is None:
+    if iterations is None:
         return ScramUser(
             user,
             ErrorCode.RESOURCE_NOT_FOUND,
             f"Attempt to describe a user credential that does not exist: {user}",
         )
-    return ScramUser(user, iterations=found)
+    return ScramUser(user, iterations=iterations)

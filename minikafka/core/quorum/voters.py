@@ -105,9 +105,11 @@ class VoterSet:
         >>> VoterSet([Voter(1), Voter(2)]).differs_by(VoterSet([Voter(2), Voter(3)]))
         2
         """
-        mine = self._keys()
-        theirs = other._keys()
-        return sum(key not in theirs for key in mine) + sum(key not in mine for key in theirs)
+        own_keys = self._keys()
+        other_keys = other._keys()
+        return sum(key not in other_keys for key in own_keys) + sum(
+            key not in own_keys for key in other_keys
+        )
 
     def _keys(self) -> list[tuple[BrokerId, uuid.UUID]]:
         return [(voter.voter_id, voter.directory_id) for voter in self]

@@ -39,17 +39,17 @@ class QuotaLimits:
         """Return the `Sharing` and the limit of a client; None if it has no limit."""
         shared_user, shared_id = sharing = self._sharing(user, client_id)
         if shared_user and shared_id:
-            found = self._first(
+            limit = self._first(
                 (shared_user, shared_id), (shared_user, ""), ("", shared_id), ("", "")
             )
         elif shared_user:
-            found = self._first((shared_user, None), ("", None))
+            limit = self._first((shared_user, None), ("", None))
         elif shared_id:
-            found = self._first((None, shared_id), (None, ""))
+            limit = self._first((None, shared_id), (None, ""))
         else:
             # As in Kafka, the default for client ids does not apply to a client without an id.
-            found = None
-        return None if found is None else (sharing, found)
+            limit = None
+        return None if limit is None else (sharing, limit)
 
     def _sharing(self, user: str, client_id: str) -> Sharing:
         """Return the user and the client id whose requests count against the same limit."""
@@ -96,13 +96,13 @@ class ClientQuota(Generic[M]):
 
     def limit(self, user: str, client_id: str) -> float | None:
         """Return the limit of a client, or None."""
-        found = self._limits.find(user, client_id) if self._limits else None
-        return None if found is None else found[1]
+        match = self._limits.find(user, client_id) if self._limits else None
+        return None if match is None else match[1]
 
     def _meter(self, user: str, client_id: str, now_ms: int) -> tuple[M, float] | None:
         """Return the meter and the limit of a client; None without a limit."""
-        found = self._limits.find(user, client_id) if self._limits else None
-        return None if found is None else (self._meters.get(found[0], now_ms), found[1])
+        match = self._limits.find(user, client_id) if self._limits else None
+        return None if match is None else (self._meters.get(match[0], now_ms), match[1])
 
 
 class RateQuota(ClientQuota[QuotaRate]):
@@ -119,10 +119,10 @@ class RateQuota(ClientQuota[QuotaRate]):
 
     def record(self, user: str, client_id: str, value: float, now_ms: int) -> int:
         """Record a client's usage; return its throttle time in milliseconds."""
-        found = self._meter(user, client_id, now_ms)
-        if found is None:
+        meter_and_limit = self._meter(user, client_id, now_ms)
+        if meter_and_limit is None:
             return 0
-        meter, limit = found
+        meter, limit = meter_and_limit
         meter.record(value, now_ms)
         excess_ms = meter.excess_ms(limit, now_ms)
         if self._throttle_ms_max is not None:
@@ -131,9 +131,9 @@ class RateQuota(ClientQuota[QuotaRate]):
 
     def take_back(self, user: str, client_id: str, value: float, now_ms: int) -> None:
         """Subtract a value that was recorded at `now_ms`."""
-        found = self._meter(user, client_id, now_ms)
-        if found is not None:
-            found[0].record(-value, now_ms)
+        meter_and_limit = self._meter(user, client_id, now_ms)
+        if meter_and_limit is not None:
+            meter_and_limit[0].record(-value, now_ms)
 
     def rates(self, now_ms: int) -> dict[Sharing, float]:
         """Return the usage per second, by user and client id."""
@@ -162,10 +162,10 @@ class BucketQuota(ClientQuota[TokenBucket]):
         Returns:
             Whether the changes may be made, and for how many milliseconds the client must wait.
         """
-        found = self._meter(user, client_id, now_ms)
-        if found is None:
+        meter_and_limit = self._meter(user, client_id, now_ms)
+        if meter_and_limit is None:
             return True, 0
-        bucket, limit = found
+        bucket, limit = meter_and_limit
         if strict:
             missing_ms = bucket.missing_ms(limit, now_ms)
             if bucket.tokens(limit, now_ms) < 0:

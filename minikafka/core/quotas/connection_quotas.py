@@ -175,8 +175,8 @@ class ConnectionQuotas:
             rate.record(1, now_ms)
             excess_ms = min(rate.excess_ms(rate_max, now_ms), self._window.sample_ms)
             if excess_ms:
-                for each in (rate, self._rate, acceptor.rate):
-                    each.record(-1, now_ms)
+                for meter in (rate, self._rate, acceptor.rate):
+                    meter.record(-1, now_ms)
                 return ConnectionVerdict(number, admitted=False, delay_ms=excess_ms)
         count_max = limits.address_counts.get(address, limits.address_count_max)
         if self._counts.get(address, 0) >= count_max:

@@ -63,7 +63,7 @@ class QuotaRate:
     def rate(self, now_ms: int) -> float:
         """Return the units per second in the window that ends now."""
         elapsed_ms = self._elapsed_ms(now_ms)
-        return sum(each.value for each in self._samples) * 1000 / elapsed_ms
+        return sum(sample.value for sample in self._samples) * 1000 / elapsed_ms
 
     def excess_ms(self, limit: float, now_ms: int) -> int:
         """Return the idle time until the rate is down to `limit`; 0 if it is not above."""
@@ -175,6 +175,6 @@ class Meters(Generic[K, M]):
         return meter
 
     def _forget_idle(self, now_ms: int) -> None:
-        busy = {key: each for key, each in self._meters.items() if not each.is_idle(now_ms)}
+        busy = {key: meter for key, meter in self._meters.items() if not meter.is_idle(now_ms)}
         self._meters = busy
         self._count_max = max(METERS_MIN, 2 * len(busy))

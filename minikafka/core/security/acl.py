@@ -142,21 +142,21 @@ class AclIndex(Struct, frozen=True):
 
     def of_resource(self, resource_type: int, name: str) -> list[UserAcls]:
         """Return the ACLs that apply to a resource."""
-        found = []
+        matching = []
         literal = self.patterns.get((resource_type, PatternType.LITERAL))
         if literal:
             if name in literal:
-                found.append(literal[name])
+                matching.append(literal[name])
             # As in Kafka, wildcard ACLs are skipped if the name itself begins with `*`.
             if WILDCARD in literal and not name.startswith(WILDCARD):
-                found.append(literal[WILDCARD])
+                matching.append(literal[WILDCARD])
         prefixed = self.patterns.get((resource_type, PatternType.PREFIXED))
         if prefixed:
             for length in range(1, len(name) + 1):
                 users = prefixed.get(name[:length])
                 if users:
-                    found.append(users)
-        return found
+                    matching.append(users)
+        return matching
 
     def of_type(self, resource_type: int) -> Iterator[Acl]:
         """Return the ACLs of all resources of a type."""

@@ -73,18 +73,18 @@ def _number(host: str, bits: int) -> int | None:
     if bits == _BITS_6:
         address = _ipv6(host.partition("%")[0])
         return None if address is None else int(address)
-    found = _ADDRESS_4.fullmatch(host)
-    return None if found is None else _from_octets(found)
+    match = _ADDRESS_4.fullmatch(host)
+    return None if match is None else _from_octets(match)
 
 
 def _parse_range(pattern: str) -> tuple[int, int, int]:
     """Return the length of the addresses, an address and the length of the prefix."""
     if ":" in pattern:
         return _parse_range_6(pattern)
-    found = _RANGE_4.fullmatch(pattern)
-    if found is None:
+    match = _RANGE_4.fullmatch(pattern)
+    if match is None:
         raise ValueError(f"Could not parse [{pattern}]")
-    return _BITS_4, _from_octets(found), _in_bounds(int(found[5]), _BITS_4)
+    return _BITS_4, _from_octets(match), _in_bounds(int(match[5]), _BITS_4)
 
 
 def _parse_range_6(pattern: str) -> tuple[int, int, int]:
@@ -103,9 +103,9 @@ def _parse_range_6(pattern: str) -> tuple[int, int, int]:
     return _BITS_6, int(address), prefix
 
 
-def _from_octets(found: re.Match[str]) -> int:
+def _from_octets(match: re.Match[str]) -> int:
     number = 0
-    for octet in found.groups()[:4]:
+    for octet in match.groups()[:4]:
         number = number << 8 | _in_bounds(int(octet), 255)
     return number
 

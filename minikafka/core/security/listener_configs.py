@@ -49,9 +49,9 @@ class ListenerConfigs:
     def text(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config, with Kafka's default; None if it is null."""
         for own in (mechanism, None) if mechanism else (None,):
-            found = self.own_text(name, own)
-            if found is not None:
-                return found
+            setting = self.own_text(name, own)
+            if setting is not None:
+                return setting
         given = next((layer[name] for layer in self._layers if name in layer), None)
         return BROKER_KEYS[name].default if given is None else given
 
@@ -82,5 +82,5 @@ class ListenerConfigs:
         listener's prefix (KIP-684).
         """
         name = "ssl.client.auth"
-        found = self.own_text(name) if protocol == "SASL_SSL" else self.text(name)
-        return (found or "none").strip().lower()
+        setting = self.own_text(name) if protocol == "SASL_SSL" else self.text(name)
+        return (setting or "none").strip().lower()

@@ -74,20 +74,20 @@ class Acquisition:
         """Acquire up to `max_records` records from `position` to `last`, inclusive."""
         left = max_records
         while position <= last and left > 0:
-            each = next(self._flight.ending_from(position), None)
-            if each is None or each.first > position:
-                end = last if each is None else min(last, each.first - 1)
+            records = next(self._flight.ending_from(position), None)
+            if records is None or records.first > position:
+                end = last if records is None else min(last, records.first - 1)
                 left -= self._take_new(position, end, left)
                 position = end + 1
                 continue
-            if each.lot is None:
-                position = each.last + 1
+            if records.lot is None:
+                position = records.last + 1
                 continue
-            count, goes_on = self._take_again(each.lot, last, left)
+            count, may_continue = self._take_again(records.lot, last, left)
             left -= count
-            if not goes_on:
+            if not may_continue:
                 return
-            position = each.lot.last + 1
+            position = records.lot.last + 1
 
     # --- new records -----------------------------------------------------------------------
 
@@ -119,64 +119,66 @@ class Acquisition:
     def _take_again(self, lot: Lot, last: Offset, left: int) -> tuple[int, bool]:
         """Deliver released records of a lot; return how many, and whether more may follow."""
         first = self._batches[0][0]
-        found = [
-            each
-            for each in self._flight.within(max(first, lot.first), min(last, lot.last))
-            if each.is_available
+        available = [
+            records
+            for records in self._flight.within(max(first, lot.first), min(last, lot.last))
+            if records.is_available
         ]
-        if not found:
+        if not available:
             return 0, True
-        throttled = max(each.delivery_count for each in found) >= self._throttled_from
+        throttled = max(records.delivery_count for records in available) >= self._throttled_from
         if throttled and self.acquired:
             return 0, False
         if throttled or (self._strict and lot.count > left):
-            taken = self._take_some(lot, found, first, last, left)
+            taken = self._take_some(lot, available, first, last, left)
         else:
             taken = []
-            for each in self._inside(found, first, last):
-                self._lock(each)
-                taken.append(AcquiredRecords(each.first, each.last, each.delivery_count))
+            for records in self._inside(available, first, last):
+                self._lock(records)
+                taken.append(
+                    AcquiredRecords(records.first, records.last, records.delivery_count)
+                )
         self.acquired += _merged(taken)
-        return sum(each.last - each.first + 1 for each in taken), not throttled
+        return sum(records.last - records.first + 1 for records in taken), not throttled
 
     def _take_some(
-        self, lot: Lot, found: Iterable[RecordRange], first: Offset, last: Offset, left: int
+        self, lot: Lot, available: Iterable[RecordRange], first: Offset, last: Offset, left: int
     ) -> list[AcquiredRecords]:
         """Deliver single records of a lot until a limit is reached."""
         taken: list[AcquiredRecords] = []
         limit: int | None = None
         alone = self._deliveries > _THROTTLED_MIN
-        for each in self._singles(found, first, last):
-            if alone and taken and each.delivery_count == self._deliveries - 1:
+        for records in self._singles(available, first, last):
+            if alone and taken and records.delivery_count == self._deliveries - 1:
                 break
-            times = each.delivery_count - self._throttled_from
+            times = records.delivery_count - self._throttled_from
             if times >= 0 and limit is None:
                 limit = max(1, lot.count >> (times + 1))
-            self._lock(each)
-            taken.append(AcquiredRecords(each.first, each.last, each.delivery_count))
-            if alone and each.delivery_count == self._deliveries:
+            self._lock(records)
+            taken.append(AcquiredRecords(records.first, records.last, records.delivery_count))
+            if alone and records.delivery_count == self._deliveries:
                 break
             if len(taken) == limit or (self._strict and len(taken) == left):
                 break
         return taken
 
     def _singles(
-        self, found: Iterable[RecordRange], first: Offset, last: Offset
+        self, available: Iterable[RecordRange], first: Offset, last: Offset
     ) -> Iterator[RecordRange]:
-        for each in found:
-            for single in self._flight.divide(each):
+        for records in available:
+            for single in self._flight.divide(records):
                 if first <= single.first <= last:
                     yield single
 
     def _inside(
-        self, found: Iterable[RecordRange], first: Offset, last: Offset
+        self, available: Iterable[RecordRange], first: Offset, last: Offset
     ) -> Iterator[RecordRange]:
         """Yield ranges from `first` to `last`; divide those that lie partly outside."""
-        for each in found:
-            if first <= each.first and each.last <= last:
-                yield each
+        for records in available:
+            if first <= records.first and records.last <= last:
+                yield records
             else:
-                yield from self._singles((each,), first, last)
+                yield from self._singles((records,), first, last)
 
 
 def without(
@@ -190,14 +192,14 @@ def without(
     left = list(acquired)
     for first, last in removed:
         parts = []
-        for each in left:
-            if each.last < first or each.first > last:
-                parts.append(each)
+        for records in left:
+            if records.last < first or records.first > last:
+                parts.append(records)
                 continue
-            if each.first < first:
-                parts.append(each._replace(last=first - 1))
-            if each.last > last:
-                parts.append(each._replace(first=last + 1))
+            if records.first < first:
+                parts.append(records._replace(last=first - 1))
+            if records.last > last:
+                parts.append(records._replace(first=last + 1))
         left = parts
     return left
 
@@ -205,11 +207,11 @@ def without(
 def _merged(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
     """Merge neighbours with the same delivery count."""
     merged: list[AcquiredRecords] = []
-    for each in taken:
-        if merged and merged[-1].last + 1 == each.first and merged[-1][2] == each[2]:
-            merged[-1] = merged[-1]._replace(last=each.last)
+    for records in taken:
+        if merged and merged[-1].last + 1 == records.first and merged[-1][2] == records[2]:
+            merged[-1] = merged[-1]._replace(last=records.last)
         else:
-            merged.append(each)
+            merged.append(records)
     return merged
 
 

@@ -148,11 +148,11 @@ class InFlight:
 
     def holder(self, offset: Offset) -> tuple[str, int] | None:
         """Return the member that holds a record and the end of its lock, or None."""
-        each = self.floor(offset)
-        if each is None or offset > each.last or not each.is_acquired:
+        records = self.floor(offset)
+        if records is None or offset > records.last or not records.is_acquired:
             return None
-        assert each.deadline_ms is not None
-        return each.member_id, each.deadline_ms
+        assert records.deadline_ms is not None
+        return records.member_id, records.deadline_ms
 
     def ending_from(self, offset: Offset) -> Iterator[RecordRange]:
         """Yield the slices that end at or above an offset, in order. Do not change them meanwhile."""
@@ -166,7 +166,7 @@ class InFlight:
 
     def within(self, first: Offset, last: Offset) -> list[RecordRange]:
         """Return the slices that overlap this range; both ends are inclusive."""
-        return list(takewhile(lambda each: each.first <= last, self.ending_from(first)))
+        return list(takewhile(lambda records: records.first <= last, self.ending_from(first)))
 
     def insert(self, new: RecordRange) -> None:
         """Insert a slice that overlaps no other."""
@@ -231,16 +231,18 @@ class InFlight:
     def done_count(self) -> int:
         """Return the number of records that are finished, or will be when they are persisted."""
         return sum(
-            each.count for each in self._slices if each.lot is not None and each.is_final
+            records.count
+            for records in self._slices
+            if records.lot is not None and records.is_final
         )
 
     def take_done(self, start_offset: Offset) -> Offset:
         """Remove the finished slices at the start, and return the offset that follows them."""
         index = 0
-        for each in self._slices:
-            if each.first != start_offset or not each.is_done:
+        for records in self._slices:
+            if records.first != start_offset or not records.is_done:
                 break
-            start_offset = each.last + 1
+            start_offset = records.last + 1
             index += 1
         del self._slices[:index]
         return start_offset

@@ -75,8 +75,8 @@ class ShareCoordinator:
             if isinstance(record, ShareUpdate):
                 self._replay_update(key, record.value)
             elif record.value is None:
-                for each in (self._shares, self._updates, self._leader_epochs):
-                    each.pop(key, None)
+                for mapping in (self._shares, self._updates, self._leader_epochs):
+                    mapping.pop(key, None)
             else:
                 self._shares[key] = record.value
                 self._note_leader(key, record.value.leader_epoch)
@@ -253,8 +253,10 @@ class ShareCoordinator:
 
     def topics_removed(self, topic_ids: Sequence[TopicId]) -> Decision[None]:
         """Delete the share-partitions of removed topics."""
-        gone = tuple(ShareSnapshot(key, None) for key in self._shares if key[1] in topic_ids)
-        return Decision(gone, None)
+        tombstones = tuple(
+            ShareSnapshot(key, None) for key in self._shares if key[1] in topic_ids
+        )
+        return Decision(tombstones, None)
 
     def _check_exists(self, key: ShareKey) -> None:
         if not self._exists(key.topic_id, key.partition):

@@ -120,16 +120,16 @@ class SharePartition:
         self._locks: list[tuple[int, int, RecordRange]] = []
         self._lock_count = 0
         self._dead: list[DeadRecords] = []
-        for each in batches:
-            state = RecordState(each.state)
-            count = each.delivery_count
-            lot = Lot(each.first, each.last)
-            stored = RecordRange(each.first, each.last, state, count, lot=lot)
+        for batch in batches:
+            state = RecordState(batch.state)
+            count = batch.delivery_count
+            lot = Lot(batch.first, batch.last)
+            stored = RecordRange(batch.first, batch.last, state, count, lot=lot)
             self._flight.insert(stored)
-            self.end_offset = each.last + 1
+            self.end_offset = batch.last + 1
             if state is RecordState.ARCHIVING:
-                late = count >= self.limits.delivery_count_limit
-                self._note_dead(stored, DELIVERED_TOO_OFTEN if late else REJECTED)
+                exhausted = count >= self.limits.delivery_count_limit
+                self._note_dead(stored, DELIVERED_TOO_OFTEN if exhausted else REJECTED)
         # Invariant: no record from `start_offset` up to this offset can be delivered.
         self._quiet_until = start_offset
         self.move_start()
@@ -160,10 +160,10 @@ class SharePartition:
     def next_fetch_offset(self) -> Offset:
         """Return the first offset that can be delivered, whether released or new."""
         position = max(self._quiet_until, self.start_offset)
-        for each in self._flight.ending_from(position):
-            if each.first > position or each.is_available:
+        for records in self._flight.ending_from(position):
+            if records.first > position or records.is_available:
                 break
-            position = each.last + 1
+            position = records.last + 1
         self._quiet_until = position
         return position
 
@@ -197,9 +197,11 @@ class SharePartition:
         self._skip_missing(fetch_offset, batches[0][0])
         deadline_ms = now_ms + self.limits.record_lock_duration_ms
 
-        def lock(each: RecordRange) -> None:
-            each.become(RecordState.ACQUIRED, each.delivery_count + 1, member_id, deadline_ms)
-            self._watch(each)
+        def lock(records: RecordRange) -> None:
+            records.become(
+                RecordState.ACQUIRED, records.delivery_count + 1, member_id, deadline_ms
+            )
+            self._watch(records)
 
         acquisition = Acquisition(
             self._flight,
@@ -230,27 +232,27 @@ class SharePartition:
         """Archive offsets without records, because compaction removed them."""
         position = max(first, self.start_offset)
         while position < end:
-            each = next(self._flight.ending_from(position), None)
-            if each is None or each.first > position:
-                until = end if each is None else min(end, each.first)
+            records = next(self._flight.ending_from(position), None)
+            if records is None or records.first > position:
+                until = end if records is None else min(end, records.first)
                 self._flight.insert(RecordRange(position, until - 1, RecordState.ARCHIVED, 0))
                 position = until
                 self.end_offset = max(self.end_offset, position)
                 continue
-            if each.is_available:
-                if each.last >= end or each.first < position:
-                    self._flight.divide(each)
+            if records.is_available:
+                if records.last >= end or records.first < position:
+                    self._flight.divide(records)
                     continue
-                each.become(RecordState.ARCHIVED, each.delivery_count)
-            position = each.last + 1
+                records.become(RecordState.ARCHIVED, records.delivery_count)
+            position = records.last + 1
 
     def _archive_aborted(self, aborted: Iterable[tuple[Offset, Offset]]) -> None:
         for first, last in aborted:
-            for each in self._flight.within(first, last):
-                if not each.is_acquired:
+            for records in self._flight.within(first, last):
+                if not records.is_acquired:
                     continue
-                inside = first <= each.first and each.last <= last
-                for part in (each,) if inside else self._divide_held(each):
+                inside = first <= records.first and records.last <= last
+                for part in (records,) if inside else self._divide_held(records):
                     if first <= part.first <= last:
                         part.become(RecordState.ARCHIVED, part.delivery_count)
 
@@ -280,38 +282,40 @@ class SharePartition:
     def _acknowledge(
         self, member_id: str, batch: AcknowledgementBatch, transition: Transition, now_ms: int
     ) -> None:
-        if any(each not in ACKNOWLEDGE_TYPES and each != RENEW for each in batch.types):
+        if any(kind not in ACKNOWLEDGE_TYPES and kind != RENEW for kind in batch.types):
             raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid acknowledge type.")
         if batch.last < self.start_offset:
             return
         first = max(batch.first, self.start_offset)
-        for each in self._meant(first, batch.last):
-            _check_holder(each, member_id)
-            if len(batch.types) == 1 and each.first >= first and each.last <= batch.last:
-                self._apply(each, batch.types[0], transition, now_ms)
+        for records in self._meant(first, batch.last):
+            _check_holder(records, member_id)
+            if len(batch.types) == 1 and records.first >= first and records.last <= batch.last:
+                self._apply(records, batch.types[0], transition, now_ms)
                 continue
-            for single in self._divide_held(each):
+            for single in self._divide_held(records):
                 if first <= single.first <= batch.last:
                     at = single.first - batch.first if len(batch.types) > 1 else 0
                     self._apply(single, batch.types[at], transition, now_ms)
 
-    def _apply(self, each: RecordRange, kind: int, transition: Transition, now_ms: int) -> None:
+    def _apply(
+        self, records: RecordRange, kind: int, transition: Transition, now_ms: int
+    ) -> None:
         if kind == RENEW:
             if not self.limits.renews:
                 raise _not_held("Renewing acquisition locks is not enabled for the group.")
-            each.deadline_ms = now_ms + self.limits.record_lock_duration_ms
-            self._watch(each)
+            records.deadline_ms = now_ms + self.limits.record_lock_duration_ms
+            self._watch(records)
         elif kind == _REJECT and self.limits.has_dead_letters:
-            self._begin(each, RecordState.ARCHIVING, transition)
+            self._begin(records, RecordState.ARCHIVING, transition)
         else:
-            self._begin(each, ACKNOWLEDGE_TYPES[kind], transition)
+            self._begin(records, ACKNOWLEDGE_TYPES[kind], transition)
 
     def _divide_held(self, whole: RecordRange) -> list[RecordRange]:
         """Split a slice that a member holds into single records that keep its lock deadline."""
         parts = self._flight.divide(whole)
         if len(parts) > 1:
-            for each in parts:
-                self._watch(each)
+            for records in parts:
+                self._watch(records)
         return parts
 
     def _meant(self, first: Offset, last: Offset) -> list[RecordRange]:
@@ -320,58 +324,58 @@ class SharePartition:
                 "Batch record not found. The request batch offsets are not found in the cache."
             )
             raise _not_held(text)
-        found = self._flight.within(first, last)
-        if not found or last > found[-1].last:
-            end = "last" if found else "first"
+        ranges = self._flight.within(first, last)
+        if not ranges or last > ranges[-1].last:
+            end = "last" if ranges else "first"
             text = f"The {end} offset in request is past acquired records."
             raise KafkaError(ErrorCode.INVALID_REQUEST, f"Batch record not found. {text}")
-        return found
+        return ranges
 
     def release(self, member_id: str) -> Transition:
         """Release the records of a member whose session ended."""
         transition = Transition()
-        for each in self._flight:
-            if each.is_acquired and each.member_id == member_id:
-                self._begin(each, RecordState.AVAILABLE, transition)
+        for records in self._flight:
+            if records.is_acquired and records.member_id == member_id:
+                self._begin(records, RecordState.AVAILABLE, transition)
         return transition
 
-    def _begin(self, each: RecordRange, state: RecordState, transition: Transition) -> None:
-        before = (each.state, each.delivery_count, each.member_id, each.deadline_ms)
-        self._leave(each, state)
-        each.before = before
-        transition.slices.append(each)
-        transition.batches.append(each.batch())
+    def _begin(self, records: RecordRange, state: RecordState, transition: Transition) -> None:
+        before = (records.state, records.delivery_count, records.member_id, records.deadline_ms)
+        self._leave(records, state)
+        records.before = before
+        transition.slices.append(records)
+        transition.batches.append(records.batch())
         transition.reasons.append(
             REJECTED if state is RecordState.ARCHIVING else DELIVERED_TOO_OFTEN
         )
 
-    def _leave(self, each: RecordRange, state: RecordState) -> None:
-        count = each.delivery_count
+    def _leave(self, records: RecordRange, state: RecordState) -> None:
+        count = records.delivery_count
         if state is RecordState.AVAILABLE and count >= self.limits.delivery_count_limit:
             dead = self.limits.has_dead_letters
             state = RecordState.ARCHIVING if dead else RecordState.ARCHIVED
-        each.become(state, count, NOBODY, None)
+        records.become(state, count, NOBODY, None)
 
     def settle(self, transition: Transition, *, ok: bool) -> None:
         """End a transition: make it final if it was persisted, or else undo it."""
-        for each, reason in zip(transition.slices, transition.reasons, strict=True):
-            before = each.before
-            each.before = None
+        for records, reason in zip(transition.slices, transition.reasons, strict=True):
+            before = records.before
+            records.before = None
             assert before is not None, "a transition is settled only once"
             if not ok:
-                each.become(*before)
-                self._watch(each)
-            elif each.is_available:
-                self._quiet_until = min(self._quiet_until, each.first)
-            elif each.state is RecordState.ARCHIVING:
-                self._note_dead(each, reason)
+                records.become(*before)
+                self._watch(records)
+            elif records.is_available:
+                self._quiet_until = min(self._quiet_until, records.first)
+            elif records.state is RecordState.ARCHIVING:
+                self._note_dead(records, reason)
         if ok:
             self.move_start()
 
     # --- the dead-letter topic --------------------------------------------------------------
 
-    def _note_dead(self, each: RecordRange, reason: str) -> None:
-        dead = DeadRecords(each.first, each.last, each.delivery_count, reason, each)
+    def _note_dead(self, records: RecordRange, reason: str) -> None:
+        dead = DeadRecords(records.first, records.last, records.delivery_count, reason, records)
         self._dead.append(dead)
 
     def take_dead(self) -> list[DeadRecords]:
@@ -403,24 +407,24 @@ class SharePartition:
         """
         batches = []
         while (deadline_ms := self.next_deadline_ms()) is not None and deadline_ms <= now_ms:
-            each = heappop(self._locks)[2]
-            self._leave(each, RecordState.AVAILABLE)
-            if each.is_available:
-                self._quiet_until = min(self._quiet_until, each.first)
-            elif each.state is RecordState.ARCHIVING:
-                self._note_dead(each, DELIVERED_TOO_OFTEN)
-            batches.append(each.batch())
+            records = heappop(self._locks)[2]
+            self._leave(records, RecordState.AVAILABLE)
+            if records.is_available:
+                self._quiet_until = min(self._quiet_until, records.first)
+            elif records.state is RecordState.ARCHIVING:
+                self._note_dead(records, DELIVERED_TOO_OFTEN)
+            batches.append(records.batch())
         return batches
 
-    def _watch(self, each: RecordRange) -> None:
-        assert each.deadline_ms is not None
+    def _watch(self, records: RecordRange) -> None:
+        assert records.deadline_ms is not None
         self._lock_count += 1
-        heappush(self._locks, (each.deadline_ms, self._lock_count, each))
+        heappush(self._locks, (records.deadline_ms, self._lock_count, records))
 
     def _is_held(self, lock: tuple[int, int, RecordRange]) -> bool:
-        deadline_ms, _, each = lock
-        held = each.is_acquired and each.deadline_ms == deadline_ms
-        return held and each.last >= self.start_offset
+        deadline_ms, _, records = lock
+        held = records.is_acquired and records.deadline_ms == deadline_ms
+        return held and records.last >= self.start_offset
 
     # --- the start -------------------------------------------------------------------------
 
@@ -440,11 +444,11 @@ class SharePartition:
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two calls."""
         position = self.start_offset
-        for each in self._flight:
-            assert position <= each.first <= each.last < self.end_offset
-            assert (each.state is RecordState.ACQUIRED) == (each.member_id != NOBODY)
-            assert 0 <= each.delivery_count <= self.limits.delivery_count_limit
-            position = each.last + 1
+        for records in self._flight:
+            assert position <= records.first <= records.last < self.end_offset
+            assert (records.state is RecordState.ACQUIRED) == (records.member_id != NOBODY)
+            assert 0 <= records.delivery_count <= self.limits.delivery_count_limit
+            position = records.last + 1
         assert self.start_offset <= self.next_fetch_offset() <= self.end_offset
 
 
@@ -452,12 +456,12 @@ def _not_held(message: str) -> KafkaError:
     return KafkaError(ErrorCode.INVALID_RECORD_STATE, message)
 
 
-def _check_holder(each: RecordRange, member_id: str) -> None:
+def _check_holder(records: RecordRange, member_id: str) -> None:
     """Raise KafkaError INVALID_RECORD_STATE, with Kafka's text, unless the member holds records."""
-    kind = "offset" if each.lot is None or each.lot.is_divided else "batch"
-    if not each.is_acquired:
+    kind = "offset" if records.lot is None or records.lot.is_divided else "batch"
+    if not records.is_acquired:
         state = "not acquired" if kind == "offset" else "not in the acquired state"
         raise _not_held(f"The {kind} cannot be acknowledged. The {kind} is {state}.")
-    if each.member_id != member_id:
+    if records.member_id != member_id:
         record = "offset" if kind == "offset" else "batch record"
         raise _not_held(f"Member is not the owner of {record}")

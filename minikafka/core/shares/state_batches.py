@@ -53,31 +53,31 @@ def combine(
     >>> combine([StateBatch(0, 9, 0, 1)], [StateBatch(4, 9, 2, 1)], 2)
     (StateBatch(first=2, last=3, state=0, delivery_count=1), StateBatch(first=4, last=9, state=2, delivery_count=1))
     """
-    batches = [each for each in (*so_far, *later) if each.last >= start_offset]
-    batches.sort(key=lambda each: each.first)
-    edges = dict.fromkeys(max(each.first, start_offset) for each in batches)
-    edges |= dict.fromkeys(each.last + 1 for each in batches)
+    batches = [batch for batch in (*so_far, *later) if batch.last >= start_offset]
+    batches.sort(key=lambda batch: batch.first)
+    edges = dict.fromkeys(max(batch.first, start_offset) for batch in batches)
+    edges |= dict.fromkeys(batch.last + 1 for batch in batches)
     points = sorted(edges)
-    found: list[StateBatch] = []
+    combined: list[StateBatch] = []
     # Batches that may cover the current position; the winner is on top.
     open_: list[tuple[int, int, Offset]] = []
     index = 0
     for first, end in pairwise(points):
         while index < len(batches) and batches[index].first <= first:
-            each = batches[index]
-            heappush(open_, (-each.delivery_count, -each.state, each.last))
+            batch = batches[index]
+            heappush(open_, (-batch.delivery_count, -batch.state, batch.last))
             index += 1
         while open_ and open_[0][2] < first:
             heappop(open_)
         if open_:
             count, state, _ = open_[0]
-            _add(found, StateBatch(first, end - 1, -state, -count))
-    return tuple(found)
+            _add(combined, StateBatch(first, end - 1, -state, -count))
+    return tuple(combined)
 
 
-def _add(found: list[StateBatch], batch: StateBatch) -> None:
+def _add(combined: list[StateBatch], batch: StateBatch) -> None:
     """Append a batch, merged into the last one if it continues it in the same state."""
-    if found and found[-1].last + 1 == batch.first and found[-1][2:] == batch[2:]:
-        found[-1] = found[-1]._replace(last=batch.last)
+    if combined and combined[-1].last + 1 == batch.first and combined[-1][2:] == batch[2:]:
+        combined[-1] = combined[-1]._replace(last=batch.last)
     else:
-        found.append(batch)
+        combined.append(batch)

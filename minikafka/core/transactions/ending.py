@@ -69,7 +69,7 @@ _V2_RETRY: _Table = MappingProxyType(
 
 
 def end_transaction(
-    known: TransactionMetadata,
+    metadata: TransactionMetadata,
     command: EndTransaction,
     new_producer_id: ProducerId | None,
     *,
@@ -87,11 +87,11 @@ def end_transaction(
             INVALID_TXN_STATE.
         ProducerIdNeeded: `new_producer_id` is needed.
     """
-    pending = pending or known.state in PREPARED
+    pending = pending or metadata.state in PREPARED
     answer = (
-        _answer_v2(known, command, pending)
+        _answer_v2(metadata, command, pending)
         if command.version >= V2
-        else _answer_v1(known, command, pending)
+        else _answer_v1(metadata, command, pending)
     )
     if answer is _DONE:
         return None
@@ -99,46 +99,46 @@ def end_transaction(
         raise KafkaError(answer)
     next_producer_id = NO_PRODUCER_ID
     # Epochs have 16 bits. The markers use the last one, and the producer gets a new id.
-    if command.version >= V2 and known.epoch_exhausted:
+    if command.version >= V2 and metadata.epoch_exhausted:
         if new_producer_id is None:
             raise ProducerIdNeeded
         next_producer_id = new_producer_id
-    return known.prepared(answer, command.version, next_producer_id, timestamp_ms)
+    return metadata.prepared(answer, command.version, next_producer_id, timestamp_ms)
 
 
 def _answer_v1(
-    known: TransactionMetadata, command: EndTransaction, pending: bool
+    metadata: TransactionMetadata, command: EndTransaction, pending: bool
 ) -> TransactionState | ErrorCode:
-    if known.producer_id != command.producer.producer_id:
+    if metadata.producer_id != command.producer.producer_id:
         return ErrorCode.INVALID_PRODUCER_ID_MAPPING
-    if known.producer_epoch != command.producer.epoch:
+    if metadata.producer_epoch != command.producer.epoch:
         return ErrorCode.PRODUCER_FENCED
     if pending:
         return _BUSY
-    return _V1[known.state, command.committed]
+    return _V1[metadata.state, command.committed]
 
 
 def _answer_v2(
-    known: TransactionMetadata, command: EndTransaction, pending: bool
+    metadata: TransactionMetadata, command: EndTransaction, pending: bool
 ) -> TransactionState | ErrorCode:
     if pending:
         return _BUSY
-    after_overflow = _is_before_overflow(known, command.producer)
-    if known.producer_id != command.producer.producer_id and not after_overflow:
+    after_overflow = _is_before_overflow(metadata, command.producer)
+    if metadata.producer_id != command.producer.producer_id and not after_overflow:
         return ErrorCode.INVALID_PRODUCER_ID_MAPPING
-    key = known.state, command.committed
+    key = metadata.state, command.committed
     # The end of a transaction has increased the epoch, so a retry is one epoch behind.
-    if after_overflow or known.producer_epoch == command.producer.epoch + 1:
+    if after_overflow or metadata.producer_epoch == command.producer.epoch + 1:
         return _V2_RETRY.get(key, ErrorCode.PRODUCER_FENCED)
-    if known.producer_epoch != command.producer.epoch:
+    if metadata.producer_epoch != command.producer.epoch:
         return ErrorCode.PRODUCER_FENCED
     return _V2_CURRENT[key]
 
 
-def _is_before_overflow(known: TransactionMetadata, producer: ProducerIdentity) -> bool:
+def _is_before_overflow(metadata: TransactionMetadata, producer: ProducerIdentity) -> bool:
     """Return True if a producer uses its last epoch from before its producer id changed."""
     return (
-        known.previous_producer_id == producer.producer_id
+        metadata.previous_producer_id == producer.producer_id
         and producer.epoch == EPOCH_MAX - 1
-        and known.producer_epoch == 0
+        and metadata.producer_epoch == 0
     )

@@ -35,7 +35,7 @@ def check_form(command: InitProducerId, timeout_max_ms: int) -> None:
 
 
 def initialize(
-    known: TransactionMetadata | None,
+    metadata: TransactionMetadata | None,
     command: InitProducerId,
     new_producer_id: ProducerId | None,
     *,
@@ -49,7 +49,7 @@ def initialize(
     fences its producer. The new producer must retry.
 
     Args:
-        known: None for a new transactional id.
+        metadata: None for a new transactional id.
         new_producer_id: None if not allocated yet.
         version: the cluster's transaction.version; it determines how the coordinator aborts.
 
@@ -57,25 +57,28 @@ def initialize(
         KafkaError: PRODUCER_FENCED, CONCURRENT_TRANSACTIONS.
         ProducerIdNeeded: `new_producer_id` is needed.
     """
-    if pending or (known is not None and known.state in PREPARED):
+    if pending or (metadata is not None and metadata.state in PREPARED):
         raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
-    if known is None:
-        known = TransactionMetadata(_taken(new_producer_id), command.timeout_ms)
+    if metadata is None:
+        metadata = TransactionMetadata(_taken(new_producer_id), command.timeout_ms)
     expected = command.expected
-    if expected is not None and not _may_be(known, expected):
+    if expected is not None and not _may_be(metadata, expected):
         raise KafkaError(ErrorCode.PRODUCER_FENCED)
-    if known.state is TransactionState.ONGOING:
-        return known.fenced(version, timestamp_ms)
-    if known.epoch_exhausted:
-        if expected is None or expected.epoch == known.producer_epoch:
-            return known.rotated(
+    if metadata.state is TransactionState.ONGOING:
+        return metadata.fenced(version, timestamp_ms)
+    if metadata.epoch_exhausted:
+        if expected is None or expected.epoch == metadata.producer_epoch:
+            return metadata.rotated(
                 _taken(new_producer_id), command.timeout_ms, expected is not None, timestamp_ms
             )
         # The last epoch is only for fencing; no producer has it.
-        if known.producer_epoch == EPOCH_MAX or expected.epoch != known.last_producer_epoch:
+        if (
+            metadata.producer_epoch == EPOCH_MAX
+            or expected.epoch != metadata.last_producer_epoch
+        ):
             raise KafkaError(ErrorCode.PRODUCER_FENCED)
     expected_epoch = None if expected is None else expected.epoch
-    return known.bumped(command.timeout_ms, expected_epoch, timestamp_ms)
+    return metadata.bumped(command.timeout_ms, expected_epoch, timestamp_ms)
 
 
 def _taken(producer_id: ProducerId | None) -> ProducerId:
@@ -84,16 +87,16 @@ def _taken(producer_id: ProducerId | None) -> ProducerId:
     return producer_id
 
 
-def _may_be(known: TransactionMetadata, expected: ProducerIdentity) -> bool:
+def _may_be(metadata: TransactionMetadata, expected: ProducerIdentity) -> bool:
     """Return True if this producer id may belong to the owner; the epoch is checked later.
 
     An owner whose epochs were exhausted may not have received its new producer id.
     """
     return (
-        known.producer_epoch == NO_PRODUCER_EPOCH
-        or expected.producer_id == known.producer_id
+        metadata.producer_epoch == NO_PRODUCER_EPOCH
+        or expected.producer_id == metadata.producer_id
         or (
-            expected.producer_id == known.previous_producer_id
+            expected.producer_id == metadata.previous_producer_id
             and epoch_is_exhausted(expected.epoch)
         )
     )

@@ -32,15 +32,15 @@ class MarkersOwed(Struct, frozen=True):
     version: int
 
     @classmethod
-    def of(cls, transactional_id: str, known: TransactionMetadata) -> MarkersOwed:
+    def of(cls, transactional_id: str, metadata: TransactionMetadata) -> MarkersOwed:
         """Return the markers for a decision."""
         return cls(
             transactional_id,
-            known.producer_id,
-            known.producer_epoch,
-            known.state is TransactionState.PREPARE_COMMIT,
-            known.topic_partitions,
-            known.client_transaction_version,
+            metadata.producer_id,
+            metadata.producer_epoch,
+            metadata.state is TransactionState.PREPARE_COMMIT,
+            metadata.topic_partitions,
+            metadata.client_transaction_version,
         )
 
 
@@ -81,12 +81,12 @@ def by_leader(
         leader_of: returns NO_LEADER if the partition has no leader, None if it does not exist.
             Partitions without a leader are in neither result, because they must wait.
     """
-    asked: dict[BrokerId, list[TopicPartition]] = {}
-    gone = []
+    groups: dict[BrokerId, list[TopicPartition]] = {}
+    deleted = []
     for partition in partitions:
         leader = leader_of(partition)
         if leader is None:
-            gone.append(partition)
+            deleted.append(partition)
         elif leader != NO_LEADER:
-            asked.setdefault(leader, []).append(partition)
-    return {leader: tuple(each) for leader, each in sorted(asked.items())}, tuple(gone)
+            groups.setdefault(leader, []).append(partition)
+    return {leader: tuple(group) for leader, group in sorted(groups.items())}, tuple(deleted)

@@ -94,22 +94,22 @@ class TransactionCoordinator:
         if not self._is_loaded:
             return
         for record in records:
-            known = record.metadata
-            if known is not None and known.state in PREPARED:
-                self._owe(record.transactional_id, known)
+            metadata = record.metadata
+            if metadata is not None and metadata.state in PREPARED:
+                self._owe(record.transactional_id, metadata)
 
     def loaded(self, now: Moment) -> None:
         """Queue the markers of all decisions that the previous coordinator did not complete."""
         self._is_loaded = True
         self._next_abort_check_ms = now.ms + self._limits.abort_interval_ms
         self._next_expiry_check_ms = now.ms + self._limits.expiry_interval_ms
-        for transactional_id, known in self._known.items():
-            if known.state in PREPARED:
-                self._owe(transactional_id, known)
+        for transactional_id, metadata in self._known.items():
+            if metadata.state in PREPARED:
+                self._owe(transactional_id, metadata)
 
-    def _owe(self, transactional_id: str, known: TransactionMetadata) -> None:
+    def _owe(self, transactional_id: str, metadata: TransactionMetadata) -> None:
         """Queue the markers of a decided transaction."""
-        self._owed[transactional_id] = MarkersOwed.of(transactional_id, known)
+        self._owed[transactional_id] = MarkersOwed.of(transactional_id, metadata)
 
     def unload(self, error: ErrorCode) -> None:
         """Drop all state, because another broker is the coordinator now."""
@@ -166,13 +166,13 @@ class TransactionCoordinator:
         # Checked before the owner: a producer may have the id and epoch that the step introduces.
         if transactional_id in self._pending or self._of(transactional_id).state in PREPARED:
             raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
-        known = self._owned(transactional_id, command.producer)
-        if known.state is TransactionState.ONGOING and all(
-            each in known.topic_partitions for each in command.partitions
+        metadata = self._owned(transactional_id, command.producer)
+        if metadata.state is TransactionState.ONGOING and all(
+            partition in metadata.topic_partitions for partition in command.partitions
         ):
             # A retry changes nothing, so it needs no record.
             return Decision((), None)
-        after = known.added(command.partitions, command.version, now.timestamp_ms)
+        after = metadata.added(command.partitions, command.version, now.timestamp_ms)
         return self._step(transactional_id, after, None)
 
     def verify_partitions(self, command: AddPartitions) -> Mapping[TopicPartition, ErrorCode]:
@@ -181,14 +181,14 @@ class TransactionCoordinator:
         Raises:
             KafkaError: as `add_partitions`.
         """
-        known = self._owned(command.transactional_id, command.producer)
-        if known.state in PREPARED:
+        metadata = self._owned(command.transactional_id, command.producer)
+        if metadata.state in PREPARED:
             raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
         return {
-            each: ErrorCode.NONE
-            if each in known.topic_partitions
+            partition: ErrorCode.NONE
+            if partition in metadata.topic_partitions
             else ErrorCode.TRANSACTION_ABORTABLE
-            for each in command.partitions
+            for partition in command.partitions
         }
 
     def end_transaction(
@@ -202,16 +202,16 @@ class TransactionCoordinator:
             ProducerIdNeeded: call again with a new producer id.
         """
         transactional_id = command.transactional_id
-        known = self._of(transactional_id)
+        metadata = self._of(transactional_id)
         after = end_transaction(
-            known,
+            metadata,
             command,
             new_producer_id,
             pending=transactional_id in self._pending,
             timestamp_ms=now.timestamp_ms,
         )
         if after is None:
-            return Decision((), ProducerIdentity(known.producer_id, known.producer_epoch))
+            return Decision((), ProducerIdentity(metadata.producer_id, metadata.producer_epoch))
         if self.on_command is not None:
             self.on_command(command)
         return self._step(transactional_id, after, ProducerIdentity(*after.told))
@@ -222,16 +222,16 @@ class TransactionCoordinator:
 
     def complete(self, owed: MarkersOwed, now: Moment) -> Decision[None]:
         """Complete a transaction whose markers are written; do nothing if it is already complete."""
-        known = self._known.get(owed.transactional_id)
+        metadata = self._known.get(owed.transactional_id)
         self._unmarked.pop(owed.transactional_id, None)
         if (
-            known is None
-            or known.state not in PREPARED
-            or (known.producer_id, known.producer_epoch)
+            metadata is None
+            or metadata.state not in PREPARED
+            or (metadata.producer_id, metadata.producer_epoch)
             != (owed.producer_id, owed.producer_epoch)
         ):
             return Decision((), None)
-        after = known.completed(now.timestamp_ms)
+        after = metadata.completed(now.timestamp_ms)
         return self._step(owed.transactional_id, after, None)
 
     def _step(
@@ -249,19 +249,19 @@ class TransactionCoordinator:
 
     def _of(self, transactional_id: str) -> TransactionMetadata:
         _check_id(transactional_id)
-        known = self._known.get(transactional_id)
-        if known is None:
+        metadata = self._known.get(transactional_id)
+        if metadata is None:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
-        return known
+        return metadata
 
     def _owned(self, transactional_id: str, producer: ProducerIdentity) -> TransactionMetadata:
         """Return the state of a transactional id; raise KafkaError unless `producer` owns it."""
-        known = self._of(transactional_id)
-        if known.producer_id != producer.producer_id:
+        metadata = self._of(transactional_id)
+        if metadata.producer_id != producer.producer_id:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
-        if known.producer_epoch != producer.epoch:
+        if metadata.producer_epoch != producer.epoch:
             raise KafkaError(ErrorCode.PRODUCER_FENCED)
-        return known
+        return metadata
 
     # --- inspection ------------------------------------------------------------------------
 
@@ -272,11 +272,11 @@ class TransactionCoordinator:
             KafkaError: INVALID_REQUEST, TRANSACTIONAL_ID_NOT_FOUND.
         """
         _check_id(transactional_id)
-        known = self._known.get(transactional_id)
-        if known is None:
+        metadata = self._known.get(transactional_id)
+        if metadata is None:
             raise KafkaError(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
         left = self._unmarked.get(transactional_id)
-        return known if left is None else replace(known, topic_partitions=left)
+        return metadata if left is None else replace(metadata, topic_partitions=left)
 
     def list_transactions(
         self,
@@ -293,11 +293,11 @@ class TransactionCoordinator:
             duration_ms: only transactions that have run for longer (KIP-994); negative for all.
         """
         return [
-            ListedTransaction(transactional_id, known.producer_id, known.state.text)
-            for transactional_id, known in self._known.items()
-            if (not producer_ids or known.producer_id in producer_ids)
-            and (states is None or known.state in states)
-            and (duration_ms < 0 or timestamp_ms - known.start_timestamp_ms > duration_ms)
+            ListedTransaction(transactional_id, metadata.producer_id, metadata.state.text)
+            for transactional_id, metadata in self._known.items()
+            if (not producer_ids or metadata.producer_id in producer_ids)
+            and (states is None or metadata.state in states)
+            and (duration_ms < 0 or timestamp_ms - metadata.start_timestamp_ms > duration_ms)
         ]
 
     # --- time ------------------------------------------------------------------------------
@@ -337,15 +337,15 @@ class TransactionCoordinator:
     @property
     def is_ending(self) -> bool:
         """True while markers of a decided transaction are being written."""
-        return any(known.state in PREPARED for known in self._known.values())
+        return any(metadata.state in PREPARED for metadata in self._known.values())
 
     def _is_timed_out(self, transactional_id: str, now: Moment) -> bool:
-        known = self._known.get(transactional_id)
+        metadata = self._known.get(transactional_id)
         return (
-            known is not None
-            and known.state is TransactionState.ONGOING
+            metadata is not None
+            and metadata.state is TransactionState.ONGOING
             and transactional_id not in self._pending
-            and known.start_timestamp_ms + known.timeout_ms < now.timestamp_ms
+            and metadata.start_timestamp_ms + metadata.timeout_ms < now.timestamp_ms
         )
 
     def _expire(self, now: Moment) -> Decision[None] | None:
@@ -356,10 +356,10 @@ class TransactionCoordinator:
         oldest_ms = now.timestamp_ms - self._limits.expiration_ms
         expired = [
             transactional_id
-            for transactional_id, known in self._known.items()
-            if known.state in ENDED
+            for transactional_id, metadata in self._known.items()
+            if metadata.state in ENDED
             and transactional_id not in self._pending
-            and known.last_update_timestamp_ms <= oldest_ms
+            and metadata.last_update_timestamp_ms <= oldest_ms
         ]
         is_last = len(expired) <= _EXPIRED_MAX
         self._next_expiry_check_ms = now.ms + (
@@ -369,7 +369,7 @@ class TransactionCoordinator:
             return None
         batch = tuple(expired[:_EXPIRED_MAX])
         self._pending.update(dict.fromkeys(batch))
-        records = tuple(TransactionRecord(each, None) for each in batch)
+        records = tuple(TransactionRecord(transactional_id, None) for transactional_id in batch)
         return Decision(records, None, partial(self._settled, batch), replays=True)
 
 

@@ -51,22 +51,26 @@ def encode_transaction(
 ) -> tuple[bytes, bytes | None]:
     """Return the key and the value of a record; version 0 lacks the fields of KIP-890."""
     key = _KEY_VERSION + legacy_string(record.transactional_id)
-    known = record.metadata
-    if known is None:
+    metadata = record.metadata
+    if metadata is None:
         return key, None
-    head = _HEAD.pack(known.producer_id, known.producer_epoch, known.timeout_ms, known.state)
-    times = _TIMES.pack(known.last_update_timestamp_ms, known.start_timestamp_ms)
-    partitions = _partitions(known, flexible=value_version > 0)
-    tags = _tags(known) if value_version > 0 else b""
+    head = _HEAD.pack(
+        metadata.producer_id, metadata.producer_epoch, metadata.timeout_ms, metadata.state
+    )
+    times = _TIMES.pack(metadata.last_update_timestamp_ms, metadata.start_timestamp_ms)
+    partitions = _partitions(metadata, flexible=value_version > 0)
+    tags = _tags(metadata) if value_version > 0 else b""
     return key, INT16.pack(value_version) + head + partitions + times + tags
 
 
-def _partitions(known: TransactionMetadata, *, flexible: bool) -> bytes:
-    if known.state is TransactionState.EMPTY:
+def _partitions(metadata: TransactionMetadata, *, flexible: bool) -> bytes:
+    if metadata.state is TransactionState.EMPTY:
         return b"\0" if flexible else NULL_INT32
     topics = []
-    for topic, group in groupby(known.topic_partitions, key=lambda each: each.topic):
-        numbers = [INT32.pack(each.partition) for each in group]
+    for topic, group in groupby(
+        metadata.topic_partitions, key=lambda partition: partition.topic
+    ):
+        numbers = [INT32.pack(partition.partition) for partition in group]
         name = compact_bytes(topic) if flexible else legacy_string(topic)
         end = NO_TAGS if flexible else b""
         topics.append(b"".join((name, _count(len(numbers), flexible), *numbers, end)))
@@ -77,14 +81,14 @@ def _count(count: int, flexible: bool) -> bytes:
     return uvarint(count + 1) if flexible else INT32.pack(count)
 
 
-def _tags(known: TransactionMetadata) -> bytes:
+def _tags(metadata: TransactionMetadata) -> bytes:
     tags: dict[int, bytes] = {}
-    if known.previous_producer_id != NO_PRODUCER_ID:
-        tags[_PREVIOUS_ID] = INT64.pack(known.previous_producer_id)
-    if known.next_producer_id != NO_PRODUCER_ID:
-        tags[_NEXT_ID] = INT64.pack(known.next_producer_id)
-    if known.client_transaction_version:
-        tags[_CLIENT_VERSION] = INT16.pack(known.client_transaction_version)
+    if metadata.previous_producer_id != NO_PRODUCER_ID:
+        tags[_PREVIOUS_ID] = INT64.pack(metadata.previous_producer_id)
+    if metadata.next_producer_id != NO_PRODUCER_ID:
+        tags[_NEXT_ID] = INT64.pack(metadata.next_producer_id)
+    if metadata.client_transaction_version:
+        tags[_CLIENT_VERSION] = INT16.pack(metadata.client_transaction_version)
     return encode_tagged_fields(tags)
 
 
@@ -101,10 +105,10 @@ def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRec
         if reader.int16() != 0:
             return None
         transactional_id = reader.string()
-        known = None if value is None else _read_value(RecordReader(value))
+        metadata = None if value is None else _read_value(RecordReader(value))
     except (struct.error, IndexError, ValueError, FrameError) as error:
         raise BrokerBug(f"malformed record of a transaction: {key[:60]!r}") from error
-    return TransactionRecord(transactional_id, known)
+    return TransactionRecord(transactional_id, metadata)
 
 
 def _read_value(reader: RecordReader) -> TransactionMetadata:
@@ -137,14 +141,14 @@ def _tag(tags: dict[int, bytes], tag: int, default: int) -> int:
 
 
 def _read_partitions(reader: RecordReader, flexible: bool) -> tuple[TopicPartition, ...]:
-    found = []
+    partitions = []
     for _ in range(_read_count(reader, flexible)):
         topic = reader.compact_string() if flexible else reader.string()
         numbers = [reader.int32() for _ in range(_read_count(reader, flexible))]
-        found += [TopicPartition(topic, number) for number in numbers]
+        partitions += [TopicPartition(topic, number) for number in numbers]
         if flexible:
             reader.skip_tagged_fields()
-    return tuple(sorted(found))
+    return tuple(sorted(partitions))
 
 
 def _read_count(reader: RecordReader, flexible: bool) -> int:

@@ -281,7 +281,7 @@ def _store_static(
 ) -> Decision[None]:
     group = join.group
     command = join.command
-    assignment = {each.member_id: each.assignment for each in group.members.values()}
+    assignment = {other.member_id: other.assignment for other in group.members.values()}
 
     def on_commit(error: ErrorCode, now: Moment) -> None:
         if group.members.get(member.member_id) is not member:
@@ -372,10 +372,12 @@ def _leave(table: GroupTable, group: ClassicGroup, leaving: LeavingMember) -> Er
     member_id, instance_id = leaving
     if member_id == UNKNOWN_MEMBER:
         # An administrator removes a static member by its instance id.
-        found = None if instance_id is None else group.static_members.get(instance_id)
-        if found is None:
+        static_member_id = (
+            None if instance_id is None else group.static_members.get(instance_id)
+        )
+        if static_member_id is None:
             return ErrorCode.UNKNOWN_MEMBER_ID
-        member_id = found
+        member_id = static_member_id
     elif member_id not in group.pending_joins:
         try:
             group.check_member(member_id, instance_id)

@@ -129,7 +129,7 @@ def _ignore(error: ErrorCode, now: Moment) -> None:
 def generation_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
     """Return a member's JoinGroup response. The group leader's response has all members."""
     leads = group.leader == member_id
-    members = tuple(each.joined(group.protocol_name) for each in group.members.values())
+    members = tuple(member.joined(group.protocol_name) for member in group.members.values())
     return JoinAnswer(
         ErrorCode.NONE,
         member_id,
@@ -180,12 +180,12 @@ def send_assignment(
     table: GroupTable, group: ClassicGroup, error: ErrorCode, now: Moment
 ) -> None:
     """Answer all waiting SyncGroup requests, and restart the sessions, which were suspended."""
-    good = error is ErrorCode.NONE
+    succeeded = error is ErrorCode.NONE
     for member in group.members.values():
         answer = SyncAnswer(
             error,
-            group.protocol_type if good else None,
-            group.protocol_name if good else None,
+            group.protocol_type if succeeded else None,
+            group.protocol_name if succeeded else None,
             member.assignment,
         )
         if member.complete_sync(answer):

@@ -60,11 +60,11 @@ def _refusal(group: ClassicGroup, command: SyncGroup) -> ErrorCode:
         return error.code
     if command.generation_id != group.generation_id:
         return ErrorCode.ILLEGAL_GENERATION
-    for asked, present in (
+    for requested, current in (
         (command.protocol_type, group.protocol_type),
         (command.protocol_name, group.protocol_name),
     ):
-        if asked is not None and present is not None and asked != present:
+        if requested is not None and current is not None and requested != current:
             return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
     return ErrorCode.NONE
 

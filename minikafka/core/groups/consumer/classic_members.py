@@ -142,7 +142,7 @@ def _updated(
     member: ConsumerMember, command: JoinGroup, subscription: Subscription
 ) -> ConsumerMember:
     """Return the member with the settings of this request."""
-    protocols = tuple((each.name, each.metadata) for each in command.protocols)
+    protocols = tuple((protocol.name, protocol.metadata) for protocol in command.protocols)
     return replace(
         member,
         instance_id=command.group_instance_id or member.instance_id,
@@ -226,9 +226,11 @@ def sync_mixed(
         assert member.classic is not None
         subscription = read_subscription(member.classic.protocols[0][1])
         version = 0 if subscription is None else subscription.version
-        given = assignment_bytes(version, with_names(member.assigned, table.topics).items())
+        assignment = assignment_bytes(
+            version, with_names(member.assigned, table.topics).items()
+        )
         answer.set(
-            SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, given)
+            SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, assignment)
         )
 
     return Decision((), None, on_commit)
@@ -243,11 +245,11 @@ def _checked_sync(
     if command.generation_id != member.epoch:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
     assert member.classic is not None
-    for asked, present in (
+    for requested, current in (
         (command.protocol_type, CONSUMER_PROTOCOL_TYPE),
         (command.protocol_name, member.classic.protocols[0][0]),
     ):
-        if asked is not None and asked != present:
+        if requested is not None and requested != current:
             raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     if (
         group.assignment_epoch > member.epoch
@@ -294,7 +296,7 @@ def leave_mixed(
 ) -> Decision[tuple[ErrorCode, ...]]:
     """Remove members of either protocol, and return the error of each."""
     errors: list[ErrorCode] = []
-    gone: dict[str, None] = {}
+    leaving_ids: dict[str, None] = {}
     for leaving in command.members:
         try:
             member = _leaving(group, leaving)
@@ -302,10 +304,10 @@ def leave_mixed(
             errors.append(refusal.code)
         else:
             errors.append(ErrorCode.NONE)
-            gone[member.member_id] = None
-    if not gone:
+            leaving_ids[member.member_id] = None
+    if not leaving_ids:
         return Decision((), tuple(errors))
-    return fence_members(table, group, tuple(gone), now, tuple(errors))
+    return fence_members(table, group, tuple(leaving_ids), now, tuple(errors))
 
 
 def _leaving(group: ConsumerGroup, leaving: LeavingMember) -> ConsumerMember:

@@ -139,10 +139,10 @@ class _Step:
         waits = False
         for topic_id in sorted({**self._target, **member.assigned}):
             wanted = self._target.get(topic_id, ())
-            had = member.assigned.get(topic_id, ())
-            _put(kept, topic_id, [number for number in had if number in wanted])
-            _put(revoked, topic_id, [number for number in had if number not in wanted])
-            missing = [number for number in wanted if number not in had]
+            current = member.assigned.get(topic_id, ())
+            _put(kept, topic_id, [number for number in current if number in wanted])
+            _put(revoked, topic_id, [number for number in current if number not in wanted])
+            missing = [number for number in wanted if number not in current]
             released = [number for number in missing if self._is_free(topic_id, number)]
             waits = waits or len(released) < len(missing)
             _put(free, topic_id, released)
@@ -166,10 +166,12 @@ class _Step:
     def unsubscribed(self, topics: Collection[TopicId]) -> ConsumerMember:
         """Return the member without the partitions of topics that are not among these."""
         member = self._member
-        kept = {topic: each for topic, each in member.assigned.items() if topic in topics}
+        kept = {topic: numbers for topic, numbers in member.assigned.items() if topic in topics}
         if len(kept) == len(member.assigned):
             return member
-        gone = {topic: each for topic, each in member.assigned.items() if topic not in topics}
+        gone = {
+            topic: numbers for topic, numbers in member.assigned.items() if topic not in topics
+        }
         revoked = _joined(member.pending_revocation, gone)
         if self.still_owns(revoked):
             return self._revoking(member.epoch, kept, revoked)
@@ -193,12 +195,12 @@ class _Step:
 
     def _is_free(self, topic_id: TopicId, number: int) -> bool:
         """Return whether a partition has no owner, or is one that this member has just revoked."""
-        mine = self._member.pending_revocation.get(topic_id, ())
-        return number in mine or not self._is_owned(topic_id, number)
+        revoked = self._member.pending_revocation.get(topic_id, ())
+        return number in revoked or not self._is_owned(topic_id, number)
 
     def _epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
         known = self._member.assignment_epochs
-        return {place: known.get(place, 0) for place in pairs_of(partitions)}
+        return {pair: known.get(pair, 0) for pair in pairs_of(partitions)}
 
 
 def _put(into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]) -> None:
@@ -246,14 +248,14 @@ def next_targets(
     former = {member_id: group.targets.get(member_id, NO_PARTITIONS) for member_id in members}
     if replaced is not None:
         former[changed.member_id] = group.targets.get(replaced.member_id, NO_PARTITIONS)
-    found = ASSIGNORS[assignor](_spec(group, members, former, topics))
+    targets = ASSIGNORS[assignor](_spec(group, members, former, topics))
     records: list[ConsumerRecord] = []
     for member_id in members:
-        target = found.get(member_id, NO_PARTITIONS)
+        target = targets.get(member_id, NO_PARTITIONS)
         if target != group.targets.get(member_id):
             records.append(TargetAssignment(group.group_id, member_id, target))
     records.append(TargetEpoch(group.group_id, StoredTarget(epoch, timestamp_ms)))
-    return records, found.get(changed.member_id, NO_PARTITIONS)
+    return records, targets.get(changed.member_id, NO_PARTITIONS)
 
 
 def _spec(
@@ -342,10 +344,10 @@ class Change:
         if epoch <= group.assignment_epoch or not group.may_assign(interval_ms, timestamp_ms):
             return self.follow_target(owned)
         assignor = self._assignor(self._member, updated)
-        added, target = next_targets(
+        target_records, target = next_targets(
             group, epoch, updated, table.topics, assignor, timestamp_ms
         )
-        self._records += added
+        self._records += target_records
         return self._reconciled(epoch, target, owned)
 
     def follow_target(self, owned: Partitions | None) -> ConsumerMember:
@@ -366,25 +368,25 @@ class Change:
         group = self._group
         member = self._member
         updated = self._updated
-        renamed = False
+        topics_changed = False
         if updated != member:
             self._records.append(updated.metadata_record(group.group_id))
-            renamed = updated.topic_names != member.topic_names
+            topics_changed = updated.topic_names != member.topic_names
         expression = update_expressions(
             self._table, group, member, updated, self._records, self._now, self._may_describe
         )
-        self._resubscribes = renamed or expression is not ExpressionChange.NONE
-        bump = renamed or expression is ExpressionChange.RESOLVED
+        self._resubscribes = topics_changed or expression is not ExpressionChange.NONE
+        bump = topics_changed or expression is ExpressionChange.RESOLVED
         if updated.server_assignor != member.server_assignor:
             bump = bump or self._assignor() != self._assignor(member, updated)
         if not bump and not group.has_stale_metadata:
             return group.epoch
         # The hash reveals changed topics, such as added partitions, without storing the topics.
-        hashed = group_hash(self._table.topics, group.subscribed((member,), (updated,)))
+        metadata_hash = group_hash(self._table.topics, group.subscribed((member,), (updated,)))
         epoch = group.epoch
-        if bump or hashed != group.metadata_hash:
+        if bump or metadata_hash != group.metadata_hash:
             epoch += 1
-            self._records.append(GroupEpoch(group.group_id, StoredEpoch(epoch, hashed)))
+            self._records.append(GroupEpoch(group.group_id, StoredEpoch(epoch, metadata_hash)))
         group.fresh_epoch = epoch
         if group.has_partition_metadata:
             self._records.append(PartitionMetadata(group.group_id, None))

@@ -63,12 +63,12 @@ def consumer_heartbeat(
     updated = change.carry_out(command.owned)
     expect_session(table, group, updated, now)
     # A member sends a full request when it joins, or when it may have missed a response.
-    told = command.is_full or member.assigned != updated.assigned
+    sends_assignment = command.is_full or member.assigned != updated.assigned
     answer = ConsumerHeartbeatAnswer(
         updated.member_id,
         updated.epoch,
         table.times_of(group.group_id).heartbeat_interval_ms,
-        updated.assigned if told else None,
+        updated.assigned if sends_assignment else None,
     )
     return Decision(tuple(records), answer)
 

@@ -61,14 +61,14 @@ def resolve(
     Args:
         may_describe: False for the topics to leave out.
     """
-    found: dict[str, StoredExpression] = {}
+    resolved: dict[str, StoredExpression] = {}
     for regex in regexes:
         program = compile_regex(regex)
         names = tuple(sorted(name for name in topics.by_name if program.matches(name)))
         if may_describe is not None:
             names = tuple(filter(may_describe, names))
-        found[regex] = StoredExpression(names, topics.offset - 1, timestamp_ms)
-    return found
+        resolved[regex] = StoredExpression(names, topics.offset - 1, timestamp_ms)
+    return resolved
 
 
 def update_expressions(
@@ -89,7 +89,7 @@ def update_expressions(
     """
     before = group.regexes()
     change = ExpressionChange.NONE
-    wanted = False
+    needs_refresh = False
     if member.regex != updated.regex:
         change = ExpressionChange.UNRESOLVED
         if member.regex and before.get(member.regex) == 1:
@@ -97,32 +97,34 @@ def update_expressions(
         if updated.regex:
             if updated.regex not in before:
                 check_expression(updated.regex)
-                wanted = True
+                needs_refresh = True
             elif updated.regex in group.expressions:
                 change = ExpressionChange.RESOLVED
         elif member.regex:
             change = ExpressionChange.RESOLVED
-    if not (wanted or before):
+    if not (needs_refresh or before):
         return change
     key = ("regex", group.group_id)
     if table.timers.is_set(key) or not _may_refresh(group, now):
         return change
     after = group.regexes((member,), (updated,))
-    last = min((each.version for each in group.expressions.values()), default=-1)
+    last = min((expression.version for expression in group.expressions.values()), default=-1)
     age_ms = now.timestamp_ms - _resolved_at_ms(group)
-    wanted = (
-        wanted
+    needs_refresh = (
+        needs_refresh
         or len(after) != len(group.expressions)
         or last < table.topics.new_at - 1
         or age_ms > table.limits.consumer.regex_refresh_interval_ms
     )
-    if wanted and after:
+    if needs_refresh and after:
         _schedule(table, group.group_id, tuple(after), now, may_describe)
     return change
 
 
 def _resolved_at_ms(group: ConsumerGroup) -> int:
-    return max((each.timestamp_ms for each in group.expressions.values()), default=-1)
+    return max(
+        (expression.timestamp_ms for expression in group.expressions.values()), default=-1
+    )
 
 
 def _may_refresh(group: ConsumerGroup, now: Moment) -> bool:
@@ -141,19 +143,19 @@ def _schedule(
         group = table.consumers.get(group_id)
         if group is None:
             return NOTHING
-        found = resolve(regexes, table.topics, then.timestamp_ms, may_describe)
-        return _refreshed(table, group, found)
+        resolved = resolve(regexes, table.topics, then.timestamp_ms, may_describe)
+        return _refreshed(table, group, resolved)
 
     table.timers.schedule(("regex", group_id), now.ms, refresh)
 
 
 def _refreshed(
-    table: GroupTable, group: ConsumerGroup, found: Mapping[str, StoredExpression]
+    table: GroupTable, group: ConsumerGroup, resolved: Mapping[str, StoredExpression]
 ) -> Decision[None]:
     """Return the records of resolved expressions. A change of topics increases the group epoch."""
     group_id = group.group_id
     used = group.regexes()
-    current = {regex: value for regex, value in found.items() if regex in used}
+    current = {regex: value for regex, value in resolved.items() if regex in used}
     records: list[GroupRecord] = [
         RegularExpression(group_id, regex, value) for regex, value in current.items()
     ]
@@ -162,9 +164,9 @@ def _refreshed(
         for regex, value in current.items()
     )
     names = group.subscribed(expressions={**group.expressions, **current})
-    hashed = group_hash(table.topics, names)
-    if changed or hashed != group.metadata_hash:
-        records.append(GroupEpoch(group_id, StoredEpoch(group.epoch + 1, hashed)))
+    metadata_hash = group_hash(table.topics, names)
+    if changed or metadata_hash != group.metadata_hash:
+        records.append(GroupEpoch(group_id, StoredEpoch(group.epoch + 1, metadata_hash)))
         if group.has_partition_metadata:
             records.append(PartitionMetadata(group_id, None))
         group.fresh_epoch = group.epoch + 1

@@ -59,8 +59,8 @@ TOPIC_ID_RELEASE = "4.1"
 _TOPIC_ID_TAG = uvarint(1) + uvarint(0) + uvarint(16)
 _GROUP_VALUE = 3
 _FORMATS = (*CONSUMER_FORMATS, *SHARE_FORMATS, *STREAMS_FORMATS)
-_FORMAT_BY_RECORD = {each.record: each for each in _FORMATS}
-_FORMAT_BY_KIND = {each.kind: each for each in _FORMATS}
+_FORMAT_BY_RECORD = {layout.record: layout for layout in _FORMATS}
+_FORMAT_BY_KIND = {layout.kind: layout for layout in _FORMATS}
 
 
 class CommittedOffset(Struct, frozen=True):
@@ -290,16 +290,16 @@ def _read_members(reader: RecordReader, version: int) -> Sequence[StoredMember]:
         instance_id = reader.nullable() if version >= 3 else None
         client_id = reader.string()
         client_host = reader.string()
-        first_ms = reader.int32()
+        rebalance_ms = reader.int32()
         # Version 0 has one timeout for both.
-        session_ms = reader.int32() if version >= 1 else first_ms
+        session_ms = reader.int32() if version >= 1 else rebalance_ms
         members.append(
             StoredMember(
                 member_id,
                 instance_id,
                 client_id,
                 client_host,
-                first_ms,
+                rebalance_ms,
                 session_ms,
                 reader.data(),
                 reader.data(),

@@ -78,10 +78,10 @@ NO_TASKS = AssignedTasks()
 
 def by_subtopology(tasks: Iterable[TaskId]) -> dict[str, tuple[int, ...]]:
     """Return the partition numbers of each subtopology, both ascending."""
-    found: dict[str, list[int]] = {}
+    partitions: dict[str, list[int]] = {}
     for subtopology_id, partition in sorted(tasks):
-        found.setdefault(subtopology_id, []).append(partition)
-    return {subtopology_id: tuple(numbers) for subtopology_id, numbers in found.items()}
+        partitions.setdefault(subtopology_id, []).append(partition)
+    return {subtopology_id: tuple(numbers) for subtopology_id, numbers in partitions.items()}
 
 
 # --- the topology ------------------------------------------------------------------------
@@ -124,7 +124,7 @@ class Subtopology(Struct, frozen=True):
     @property
     def sources(self) -> tuple[str, ...]:
         """The names of all topics that the subtopology reads."""
-        return (*self.source_topics, *(each.name for each in self.repartition_source_topics))
+        return (*self.source_topics, *(topic.name for topic in self.repartition_source_topics))
 
 
 class Topology(Struct, frozen=True):
@@ -137,8 +137,11 @@ class Topology(Struct, frozen=True):
         """Return the names of all topics that the tasks read, and of their changelogs."""
         return dict.fromkeys(
             name
-            for each in self.subtopologies
-            for name in (*each.sources, *(topic.name for topic in each.state_changelog_topics))
+            for subtopology in self.subtopologies
+            for name in (
+                *subtopology.sources,
+                *(topic.name for topic in subtopology.state_changelog_topics),
+            )
         )
 
 
@@ -263,7 +266,7 @@ def _current_of(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
 
 _PAIR = tuple_of(STRING, STRING)
 _TASKS = converting_codec(
-    numbered_by(STRING), _numbered, lambda found: frozenset(_tasks_of(found))
+    numbered_by(STRING), _numbered, lambda fields: frozenset(_tasks_of(fields))
 )
 _TARGET = struct_of(TargetTasks, active=_TASKS, standby=_TASKS, warmup=_TASKS)
 _ASSIGNED = (numbered_by(STRING), _TASKS, _TASKS)

@@ -72,12 +72,14 @@ def share_heartbeat(
     epoch = _next_epoch(table, group, member, updated, records, is_new=known is None)
     updated = _reconciled(table, group, epoch, updated, records, now)
     expect_session(table, group, updated, now)
-    told = joins or command.topic_names is not None or member.assigned != updated.assigned
+    sends_assignment = (
+        joins or command.topic_names is not None or member.assigned != updated.assigned
+    )
     answer = ShareHeartbeatAnswer(
         updated.member_id,
         updated.epoch,
         table.share_times_of(group.group_id).heartbeat_interval_ms,
-        updated.assigned if told else None,
+        updated.assigned if sends_assignment else None,
         epoch,
         missing_state(table, group, updated, records, now),
     )
@@ -152,11 +154,11 @@ def _next_epoch(
         bump = bump or updated.topic_names != member.topic_names
     if not bump and not group.has_stale_metadata:
         return group.epoch
-    hashed = group_hash(table.topics, group.subscribed(updated))
+    metadata_hash = group_hash(table.topics, group.subscribed(updated))
     epoch = group.epoch
-    if bump or hashed != group.metadata_hash:
+    if bump or metadata_hash != group.metadata_hash:
         epoch += 1
-        records.append(ShareEpoch(group.group_id, StoredEpoch(epoch, hashed)))
+        records.append(ShareEpoch(group.group_id, StoredEpoch(epoch, metadata_hash)))
     group.fresh_epoch = epoch
     return epoch
 
@@ -168,8 +170,8 @@ def _has_begun_more(table: GroupTable, group: ShareGroup) -> bool:
     assigned = group.assigned()
     initialized = group.state.initialized
     return any(
-        each in initialized and initialized[each] != assigned.get(each)
-        for each in table.topics.ids(group.subscribed())
+        topic_id in initialized and initialized[topic_id] != assigned.get(topic_id)
+        for topic_id in table.topics.ids(group.subscribed())
     )
 
 
@@ -197,13 +199,13 @@ def _reconciled(
     if epoch == group.epoch and updated.epoch == target_epoch:
         return updated
     subscribed = table.topics.ids(updated.topic_names)
-    assigned = {each: target[each] for each in target if each in subscribed}
-    found = replace(updated, assigned=assigned)
+    assigned = {topic_id: target[topic_id] for topic_id in target if topic_id in subscribed}
+    reconciled = replace(updated, assigned=assigned)
     if updated.epoch != target_epoch:
-        found = replace(found, epoch=target_epoch, previous_epoch=updated.epoch)
-    if found != updated:
-        records.append(found.assignment_record(group.group_id))
-    return found
+        reconciled = replace(reconciled, epoch=target_epoch, previous_epoch=updated.epoch)
+    if reconciled != updated:
+        records.append(reconciled.assignment_record(group.group_id))
+    return reconciled
 
 
 def _next_targets(
@@ -222,12 +224,12 @@ def _next_targets(
         )
         for member_id, member in members.items()
     }
-    unlike = {member.topic_names for member in members.values()}
-    spec = GroupSpec(specs, {}, len(unlike) <= 1)
-    found = assign_simply(spec, group.state.initialized)
-    for member_id, target in found.items():
+    subscriptions = {member.topic_names for member in members.values()}
+    spec = GroupSpec(specs, {}, len(subscriptions) <= 1)
+    targets = assign_simply(spec, group.state.initialized)
+    for member_id, target in targets.items():
         if target != group.targets.get(member_id):
             records.append(ShareTargetAssignment(group.group_id, member_id, target))
     target_epoch = StoredTarget(epoch, now.timestamp_ms)
     records.append(ShareTargetEpoch(group.group_id, target_epoch))
-    return found[updated.member_id]
+    return targets[updated.member_id]

@@ -23,14 +23,14 @@ from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 
 
 def share_state_begun(
-    table: GroupTable, group_id: str, begun: Partitions, *, ok: bool
+    table: GroupTable, group_id: str, partitions: Partitions, *, ok: bool
 ) -> Decision[None]:
     """Store that the creation of share state succeeded or failed."""
     table.share_asked_ms.pop(group_id, None)
     group = table.shares.get(group_id)
-    if group is None or not begun:
+    if group is None or not partitions:
         return NOTHING
-    return Decision((_with_state_begun(group, begun, ok=ok),), None)
+    return Decision((_with_state_begun(group, partitions, ok=ok),), None)
 
 
 def share_topics_removed(
@@ -41,8 +41,8 @@ def share_topics_removed(
         _without_topics(group, topic_ids)
         for group in groups
         if any(
-            each in group.state.initialized or each in group.state.initializing
-            for each in topic_ids
+            topic_id in group.state.initialized or topic_id in group.state.initializing
+            for topic_id in topic_ids
         )
     )
 
@@ -81,7 +81,7 @@ def begin_altering(table: GroupTable, group_id: str, partitions: Partitions) -> 
         text = f"Group {group_id} is not a share group."
         raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
     group = _checked_empty(table.shares.get(group_id) or ShareGroup(group_id))
-    names = {each: table.topics.by_id[each].name for each in partitions}
+    names = {topic_id: table.topics.by_id[topic_id].name for topic_id in partitions}
     return Decision((_with_state_beginning(group, partitions, names),), group.epoch)
 
 
@@ -95,14 +95,18 @@ def begin_deletion(
     """
     group = _empty_group(table, group_id)
     state = group.state
-    found = {each: state.initialized[each] for each in topic_ids if each in state.initialized}
-    for each in topic_ids:
-        topic = table.topics.by_id.get(each)
-        if each in state.deleting and topic is not None:
+    to_delete = {
+        topic_id: state.initialized[topic_id]
+        for topic_id in topic_ids
+        if topic_id in state.initialized
+    }
+    for topic_id in topic_ids:
+        topic = table.topics.by_id.get(topic_id)
+        if topic_id in state.deleting and topic is not None:
             # An earlier deletion failed.
-            found[each] = tuple(range(topic.partition_count))
-    records = (_deleting(group, tuple(found)),) if found else ()
-    return Decision(records, found)
+            to_delete[topic_id] = tuple(range(topic.partition_count))
+    records = (_deleting(group, tuple(to_delete)),) if to_delete else ()
+    return Decision(records, to_delete)
 
 
 def end_deletion(
@@ -130,20 +134,20 @@ def missing_state(
     state = group.state
     asked_ms = table.share_asked_ms.get(group.group_id)
     waits = asked_ms is not None and now.ms - asked_ms < table.limits.share.retry_ms
-    begun = _merged(state.initialized, state.initializing if waits else NO_PARTITIONS)
+    covered = _merged(state.initialized, state.initializing if waits else NO_PARTITIONS)
     missing: list[tuple[TopicId, list[int]]] = []
     names: dict[TopicId, str] = {}
     for topic_id in table.topics.ids(group.subscribed(updated)):
         topic = table.topics.by_id[topic_id]
-        known = begun.get(topic_id, ())
+        known = covered.get(topic_id, ())
         missing.append((topic_id, [n for n in range(topic.partition_count) if n not in known]))
         names[topic_id] = topic.name
-    wanted = partitions_of(missing)
-    if not wanted:
+    to_initialize = partitions_of(missing)
+    if not to_initialize:
         return NO_PARTITIONS
     table.share_asked_ms[group.group_id] = now.ms
-    records.append(_with_state_beginning(group, wanted, names))
-    return wanted
+    records.append(_with_state_beginning(group, to_initialize, names))
+    return to_initialize
 
 
 def _with_state_beginning(
@@ -154,7 +158,7 @@ def _with_state_beginning(
     stored = replace(
         state,
         initializing=_merged(state.initializing, partitions),
-        deleting=tuple(each for each in state.deleting if each not in partitions),
+        deleting=tuple(topic_id for topic_id in state.deleting if topic_id not in partitions),
         names={**state.names, **names},
     )
     return ShareStatePartitions(group.group_id, _tidy(stored))
@@ -171,11 +175,13 @@ def _deleting(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupReco
     return ShareStatePartitions(group.group_id, _tidy(stored))
 
 
-def _with_state_begun(group: ShareGroup, begun: Partitions, *, ok: bool) -> ShareGroupRecord:
+def _with_state_begun(
+    group: ShareGroup, partitions: Partitions, *, ok: bool
+) -> ShareGroupRecord:
     """Return the record of a group after the creation of share state succeeded or failed."""
     state = group.state
-    left = _without(state.initializing, begun)
-    initialized = _merged(state.initialized, begun) if ok else state.initialized
+    left = _without(state.initializing, partitions)
+    initialized = _merged(state.initialized, partitions) if ok else state.initialized
     stored = replace(state, initializing=left, initialized=initialized)
     return ShareStatePartitions(group.group_id, _tidy(stored))
 
@@ -187,13 +193,17 @@ def _without_topics(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGro
         state,
         initializing=_others(state.initializing, topic_ids),
         initialized=_others(state.initialized, topic_ids),
-        deleting=tuple(each for each in state.deleting if each not in topic_ids),
+        deleting=tuple(topic_id for topic_id in state.deleting if topic_id not in topic_ids),
     )
     return ShareStatePartitions(group.group_id, _tidy(stored))
 
 
 def _others(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Partitions:
-    return {each: found for each, found in partitions.items() if each not in topic_ids}
+    return {
+        topic_id: numbers
+        for topic_id, numbers in partitions.items()
+        if topic_id not in topic_ids
+    }
 
 
 def _merged(left: Partitions, right: Partitions) -> Partitions:
@@ -202,7 +212,7 @@ def _merged(left: Partitions, right: Partitions) -> Partitions:
 
 def _without(left: Partitions, right: Partitions) -> Partitions:
     return partitions_of(
-        (topic_id, [each for each in numbers if each not in right.get(topic_id, ())])
+        (topic_id, [number for number in numbers if number not in right.get(topic_id, ())])
         for topic_id, numbers in left.items()
     )
 
@@ -210,4 +220,4 @@ def _without(left: Partitions, right: Partitions) -> Partitions:
 def _tidy(state: StoredStatePartitions) -> StoredStatePartitions:
     """Remove the names of topics that the state no longer contains."""
     used = {**state.initializing, **state.initialized, **dict.fromkeys(state.deleting, ())}
-    return replace(state, names={each: state.names[each] for each in used})
+    return replace(state, names={topic_id: state.names[topic_id] for topic_id in used})

@@ -236,21 +236,21 @@ class ClassicGroup:
         group.protocol_type = stored.protocol_type or None
         group.protocol_name = stored.protocol
         group.leader = stored.leader
-        for each in stored.members:
+        for stored_member in stored.members:
             member = ClassicGroupMember(
-                each.member_id,
-                each.group_instance_id,
-                each.client_id,
-                each.client_host,
-                each.rebalance_timeout_ms,
-                each.session_timeout_ms,
+                stored_member.member_id,
+                stored_member.group_instance_id,
+                stored_member.client_id,
+                stored_member.client_host,
+                stored_member.rebalance_timeout_ms,
+                stored_member.session_timeout_ms,
                 stored.protocol_type,
-                (GroupProtocol(stored.protocol or "", each.subscription),),
-                each.assignment,
+                (GroupProtocol(stored.protocol or "", stored_member.subscription),),
+                stored_member.assignment,
             )
-            group.members[each.member_id] = member
-            if each.group_instance_id is not None:
-                group.static_members[each.group_instance_id] = each.member_id
+            group.members[stored_member.member_id] = member
+            if stored_member.group_instance_id is not None:
+                group.static_members[stored_member.group_instance_id] = stored_member.member_id
         if group.members:
             group.state = GroupState.STABLE
         group.subscribed = group._subscribed()

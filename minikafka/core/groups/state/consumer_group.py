@@ -236,10 +236,10 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
     def topics_of(self, member: ConsumerMember) -> tuple[str, ...]:
         """Return all topics of a member's subscription, including those of its expression."""
-        found = self.expressions.get(member.regex) if member.regex else None
-        if found is None:
+        expression = self.expressions.get(member.regex) if member.regex else None
+        if expression is None:
             return member.topic_names
-        return tuple(dict.fromkeys((*member.topic_names, *found.topics)))
+        return tuple(dict.fromkeys((*member.topic_names, *expression.topics)))
 
     def subscribed(
         self,
@@ -262,9 +262,9 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         )
         names = dict.fromkeys(counts)
         for regex in self.regexes(former, updated):
-            found = known.get(regex)
-            if found is not None:
-                names.update(dict.fromkeys(found.topics))
+            expression = known.get(regex)
+            if expression is not None:
+                names.update(dict.fromkeys(expression.topics))
         return names
 
     def regexes(
@@ -292,8 +292,16 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         """
         votes = _changed(
             self._assignors,
-            (each.server_assignor for each in (former,) if each and each.server_assignor),
-            (each.server_assignor for each in (updated,) if each and each.server_assignor),
+            (
+                member.server_assignor
+                for member in (former,)
+                if member and member.server_assignor
+            ),
+            (
+                member.server_assignor
+                for member in (updated,)
+                if member and member.server_assignor
+            ),
         )
         return max(votes, key=lambda name: votes[name]) if votes else None
 
@@ -325,8 +333,8 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     def is_subscribed_to(self, topic: str) -> bool:
         """Return whether a member subscribes to the topic."""
         return topic in self._topics or any(
-            topic in found.topics
-            for regex, found in self.expressions.items()
+            topic in expression.topics
+            for regex, expression in self.expressions.items()
             if regex in self._regexes
         )
 
@@ -358,8 +366,8 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
                 self._replay_target_epoch(target)
             case TargetAssignment(_, member_id, partitions):
                 _put(self.targets, member_id, partitions)
-            case RegularExpression(_, regex, found):
-                _put(self.expressions, regex, found)
+            case RegularExpression(_, regex, expression):
+                _put(self.expressions, regex, expression)
             case MemberMetadata(_, member_id, stored):
                 if stored is None:
                     self._count(self._remove(member_id), -1)
@@ -409,7 +417,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ConsumerRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
         group_id = self.group_id
-        members = [self.members[each] for each in gone]
+        members = [self.members[member_id] for member_id in gone]
         records = [record for member_id in gone for record in self.removal(member_id)]
         left = self.regexes(members)
         records += [
@@ -434,11 +442,11 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         ids = [new if member_id == old else member_id for member_id in self.members]
         group_id = self.group_id
         records: list[ConsumerRecord] = [
-            CurrentAssignment(group_id, each, None) for each in ids
+            CurrentAssignment(group_id, member_id, None) for member_id in ids
         ]
-        records += [TargetAssignment(group_id, each, None) for each in ids]
+        records += [TargetAssignment(group_id, member_id, None) for member_id in ids]
         records.append(TargetEpoch(group_id, None))
-        records += [MemberMetadata(group_id, each, None) for each in ids]
+        records += [MemberMetadata(group_id, member_id, None) for member_id in ids]
         records += [RegularExpression(group_id, regex, None) for regex in self.expressions]
         records.append(PartitionMetadata(group_id, None))
         records.append(GroupEpoch(group_id, None))
@@ -455,8 +463,8 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         assert owned == self.owners
         names = {name for member in self.members.values() for name in member.topic_names}
         assert names == self._topics.keys()
-        given = list(pairs_of(*self.targets.values()))
-        assert len(given) == len(set(given)), "two targets"
+        targeted = list(pairs_of(*self.targets.values()))
+        assert len(targeted) == len(set(targeted)), "two targets"
 
 
 def _put(into: dict[str, T], key: str, value: T | None) -> None:

@@ -39,9 +39,9 @@ class StreamsSettings(Struct, frozen=True):
         """Return the configs; `value` takes the names without the prefix of streams groups."""
 
         def get_int(name: str) -> int:
-            found = value(name)
-            assert isinstance(found, int)
-            return found
+            number = value(name)
+            assert isinstance(number, int)
+            return number
 
         tags = value("rack.aware.assignment.tags")
         return cls(

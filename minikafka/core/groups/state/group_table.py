@@ -99,8 +99,8 @@ class GroupTable:
 
     def modern(self, group_id: str) -> HeartbeatGroup | None:
         """Return a consumer group, share group or streams group, or None."""
-        found = self.consumers.get(group_id) or self.shares.get(group_id)
-        return found or self.streams.get(group_id)
+        group = self.consumers.get(group_id) or self.shares.get(group_id)
+        return group or self.streams.get(group_id)
 
     def modern_groups(self) -> tuple[HeartbeatGroup, ...]:
         """Return all groups but the classic ones."""
@@ -119,13 +119,13 @@ class GroupTable:
             if any(name in subscribed for name in names):
                 group.fresh_epoch = -1
 
-    def not_found(self, group_id: str, wanted: str, subject: str = "Group") -> KafkaError:
+    def not_found(self, group_id: str, group_type: str, subject: str = "Group") -> KafkaError:
         """Return the error for a group that does not exist, or that is of another type.
 
         Args:
-            wanted: the type that the request is for: classic, consumer, share or streams.
+            group_type: the type that the request is for: classic, consumer, share or streams.
         """
-        other = f"Group {group_id} is not a {wanted} group."
+        other = f"Group {group_id} is not a {group_type} group."
         missing = f"{subject} {group_id} not found."
         return KafkaError(
             ErrorCode.GROUP_ID_NOT_FOUND, other if self.is_known(group_id) else missing

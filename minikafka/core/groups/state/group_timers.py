@@ -63,13 +63,13 @@ class Timers:
             if chosen(key):
                 self.schedule(key, now_ms, action)
 
-    def postpone(self, ms: int, is_spared: Callable[[TimerKey], bool], since: int) -> int:
-        """Delay by `ms` the deadlines that `is_spared` selects, if set after number `since`.
+    def postpone(self, ms: int, should_postpone: Callable[[TimerKey], bool], since: int) -> int:
+        """Delay by `ms` the deadlines that `should_postpone` selects, if set after number `since`.
 
         Return the number of the last deadline that was set.
         """
         for key, (deadline_ms, number, action) in self._set.items():
-            if number > since and is_spared(key):
+            if number > since and should_postpone(key):
                 self._set[key] = (deadline_ms + ms, number, action)
         self._rebuild()
         return self._count

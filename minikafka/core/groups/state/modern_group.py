@@ -122,13 +122,13 @@ class ModernGroup(ABC, Generic[M, T]):
                     f"Static member {member_id} with instance id {instance_id} was fenced by "
                     f"member {holder_id}.",
                 )
-        found = self.members.get(member_id)
-        if found is None:
+        member = self.members.get(member_id)
+        if member is None:
             raise KafkaError(
                 ErrorCode.UNKNOWN_MEMBER_ID,
                 f"Member {member_id} is not a member of group {self.group_id}.",
             )
-        return found
+        return member
 
     def static_member(self, instance_id: str | None) -> M | None:
         """Return the member with this group.instance.id, or None."""
@@ -137,12 +137,12 @@ class ModernGroup(ABC, Generic[M, T]):
 
     def holder(self, instance_id: str) -> M:
         """Return the member with this group.instance.id; raises KafkaError UNKNOWN_MEMBER_ID."""
-        found = self.static_member(instance_id)
-        if found is None:
+        member = self.static_member(instance_id)
+        if member is None:
             raise KafkaError(
                 ErrorCode.UNKNOWN_MEMBER_ID, f"Instance id {instance_id} is unknown."
             )
-        return found
+        return member
 
     # --- checks of requests ----------------------------------------------------------------
 

@@ -87,15 +87,19 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             changed: a new member, or one that replaces the member with its id.
             gone: the ids of members to leave out.
         """
-        members = {each: member for each, member in self.members.items() if each not in gone}
+        members = {
+            member_id: member
+            for member_id, member in self.members.items()
+            if member_id not in gone
+        }
         if changed is not None:
             members[changed.member_id] = changed
-        return dict.fromkeys(name for each in members.values() for name in each.topic_names)
+        return dict.fromkeys(name for member in members.values() for name in member.topic_names)
 
     def assigned(self) -> Partitions:
         """Return all partitions in the target assignment."""
         return partitions_of(
-            each for target in self.targets.values() for each in target.items()
+            item for target in self.targets.values() for item in target.items()
         )
 
     # --- the log ---------------------------------------------------------------------------

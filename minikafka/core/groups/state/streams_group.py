@@ -223,7 +223,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         if self.epoch > self.assignment_epoch:
             return "Assigning"
         reached = (
-            each.is_reconciled_to(self.assignment_epoch) for each in self.members.values()
+            member.is_reconciled_to(self.assignment_epoch) for member in self.members.values()
         )
         return "Stable" if all(reached) else "Reconciling"
 
@@ -238,8 +238,12 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
     def _reader_of(self, topic: str) -> str | None:
         """Return the id of the subtopology that reads a topic, or None."""
         subtopologies = () if self.topology is None else self.topology.subtopologies
-        found = [each.subtopology_id for each in subtopologies if topic in each.sources]
-        return found[-1] if found else None
+        readers = [
+            subtopology.subtopology_id
+            for subtopology in subtopologies
+            if topic in subtopology.sources
+        ]
+        return readers[-1] if readers else None
 
     def request_shutdown(self, member_id: str) -> None:
         """Request that all members stop. The first request counts until the group is empty."""
@@ -336,9 +340,9 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         self._store(member)
         for tasks in (member.assigned, member.pending_revocation):
             self.active_process |= dict.fromkeys(tasks.active, member.process_id)
-            for held, kind in self._replicas(tasks):
+            for held, processes in self._replicas(tasks):
                 for task in held:
-                    kind.setdefault(task, set()).add(member.process_id)
+                    processes.setdefault(task, set()).add(member.process_id)
 
     def _replicas(
         self, tasks: AssignedTasks
@@ -350,9 +354,9 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             for task in tasks.active:
                 if self.active_process.get(task) == member.process_id:
                     del self.active_process[task]
-            for held, kind in self._replicas(tasks):
+            for held, processes in self._replicas(tasks):
                 for task in held:
-                    kind.get(task, set()).discard(member.process_id)
+                    processes.get(task, set()).discard(member.process_id)
 
     def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
         """Return the records that remove members, and begin the next epoch with the same topics."""

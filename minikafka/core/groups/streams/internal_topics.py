@@ -54,8 +54,8 @@ def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
     """
     absent = {
         name
-        for each in topology.subtopologies
-        for name in each.source_topics
+        for subtopology in topology.subtopologies
+        for name in subtopology.source_topics
         if name not in topics.by_name
     }
     if absent:
@@ -70,7 +70,7 @@ def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
         return ConfiguredTopology(topology.epoch, None, problem=status)
     problem = None
     if missing:
-        text = f"Internal topics are missing: {_summary([each.name for each in missing])}"
+        text = f"Internal topics are missing: {_summary([topic.name for topic in missing])}"
         problem = GroupStatus(StatusCode.MISSING_INTERNAL_TOPICS, text)
     return ConfiguredTopology(topology.epoch, counts.subtopologies, missing, problem)
 
@@ -94,20 +94,22 @@ class _Counts:
 
     def __init__(self, topology: Topology, topics: Topics) -> None:
         self._topics = topics
-        self._topology = sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
+        self._topology = sorted(
+            topology.subtopologies, key=lambda subtopology: subtopology.subtopology_id
+        )
         self._decided = self._repartition_counts()
         self._copartition()
-        for each in self._topology:
-            tasks = self._task_count(each)
-            self._decided |= {topic.name: tasks for topic in each.state_changelog_topics}
+        for subtopology in self._topology:
+            tasks = self._task_count(subtopology)
+            self._decided |= {topic.name: tasks for topic in subtopology.state_changelog_topics}
         self.subtopologies: Mapping[str, ConfiguredSubtopology] = {
-            each.subtopology_id: ConfiguredSubtopology(
-                each,
-                self._task_count(each),
-                self._counted(each.repartition_source_topics),
-                self._counted(each.state_changelog_topics),
+            subtopology.subtopology_id: ConfiguredSubtopology(
+                subtopology,
+                self._task_count(subtopology),
+                self._counted(subtopology.repartition_source_topics),
+                self._counted(subtopology.state_changelog_topics),
             )
-            for each in self._topology
+            for subtopology in self._topology
         }
 
     def _count(self, name: str) -> int | None:
@@ -123,16 +125,16 @@ class _Counts:
 
     def _counted(self, topics: Iterable[InternalTopic]) -> tuple[InternalTopic, ...]:
         return tuple(
-            replace(each, partitions=each.partitions or self._decided[each.name])
-            for each in topics
+            replace(topic, partitions=topic.partitions or self._decided[topic.name])
+            for topic in topics
         )
 
     # --- repartition topics ----------------------------------------------------------------
 
     def _repartition_counts(self) -> dict[str, int]:
         """Return the partition count of each repartition topic, upstream topics first."""
-        sources = [each for part in self._topology for each in part.repartition_source_topics]
-        counts = {each.name: each.partitions for each in sources if each.partitions}
+        sources = [topic for part in self._topology for topic in part.repartition_source_topics]
+        counts = {topic.name: topic.partitions for topic in sources if topic.partitions}
         waiting = [
             (sink, part) for part in self._topology for sink in part.repartition_sink_topics
         ]
@@ -150,7 +152,7 @@ class _Counts:
                     "may be loops in the topology that cannot be resolved."
                 )
             waiting = later
-        if any(each.name not in counts for each in sources):
+        if any(topic.name not in counts for topic in sources):
             raise _invalid(
                 "Failed to compute number of partitions for all repartition topics, because a "
                 "repartition source topic is never used as a sink topic."
@@ -159,7 +161,9 @@ class _Counts:
 
     def _highest(self, part: Subtopology, counts: Mapping[str, int]) -> int | None:
         known = [
-            counts[each.name] for each in part.repartition_source_topics if each.name in counts
+            counts[topic.name]
+            for topic in part.repartition_source_topics
+            if topic.name in counts
         ]
         known += [self._topics.by_name[name].partition_count for name in part.source_topics]
         return max(known, default=None)
@@ -168,9 +172,9 @@ class _Counts:
 
     def _copartition(self) -> None:
         """Give joined repartition topics the partition count of the topics they are joined with."""
-        sources = [each for part in self._topology for each in part.repartition_source_topics]
-        fixed = {each.name: None for each in sources if each.partitions}
-        internal = {each.name: None for each in sources}
+        sources = [topic for part in self._topology for topic in part.repartition_source_topics]
+        fixed = {topic.name: None for topic in sources if topic.partitions}
+        internal = {topic.name: None for topic in sources}
         for part in self._topology:
             for group in part.copartition_groups:
                 names = [part.source_topics[index] for index in group.source_topics]
@@ -184,21 +188,21 @@ class _Counts:
     def _joined(
         self, counts: dict[str, int], fixed: Mapping[str, None], internal: Mapping[str, None]
     ) -> dict[str, int]:
-        mine = {name: count for name, count in counts.items() if name in internal}
+        internal_counts = {name: count for name, count in counts.items() if name in internal}
         others = {name: count for name, count in counts.items() if name not in internal}
         if others:
             count = _equal(others, others)
         elif fixed:
-            count = _equal({name: self._count(name) or 0 for name in fixed}, mine)
+            count = _equal({name: self._count(name) or 0 for name in fixed}, internal_counts)
         else:
-            count = max(mine.values(), default=0)
-        for name, found in mine.items():
-            if name in fixed and found != count:
+            count = max(internal_counts.values(), default=0)
+        for name, actual in internal_counts.items():
+            if name in fixed and actual != count:
                 raise _UnfitTopicsError(
-                    f"Number of partitions [{found}] of repartition topic [{name}] doesn't "
+                    f"Number of partitions [{actual}] of repartition topic [{name}] doesn't "
                     f"match number of partitions [{count}] of the source topic."
                 )
-        return dict.fromkeys(mine, count)
+        return dict.fromkeys(internal_counts, count)
 
     # --- creation --------------------------------------------------------------------------
 
@@ -210,8 +214,11 @@ class _Counts:
         """
         wanted = {
             topic.name: topic
-            for each in self.subtopologies.values()
-            for topic in (*each.repartition_source_topics, *each.state_changelog_topics)
+            for subtopology in self.subtopologies.values()
+            for topic in (
+                *subtopology.repartition_source_topics,
+                *subtopology.state_changelog_topics,
+            )
         }
         for name, topic in sorted(wanted.items()):
             existing = self._topics.by_name.get(name)

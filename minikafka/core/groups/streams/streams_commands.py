@@ -101,7 +101,9 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
         KafkaError: INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY.
     """
     topology = command.topology
-    if topology and any(each.source_topic_regex for each in topology.subtopologies):
+    if topology and any(
+        subtopology.source_topic_regex for subtopology in topology.subtopologies
+    ):
         raise invalid_request("Regular expressions for source topics are not supported yet.")
     check_ids(command.member_id, command.group_id, command.instance_id, command.rack_id)
     if command.member_epoch == JOIN_EPOCH:
@@ -134,8 +136,8 @@ def _check_joining(command: StreamsHeartbeat) -> None:
 
 
 def _check_topology(topology: Topology) -> None:
-    for each in topology.subtopologies:
-        for topic in each.state_changelog_topics:
+    for subtopology in topology.subtopologies:
+        for topic in subtopology.state_changelog_topics:
             if topic.partitions:
                 raise KafkaError(
                     ErrorCode.STREAMS_INVALID_TOPOLOGY,
@@ -150,13 +152,13 @@ def check_tasks(configured: ConfiguredTopology, owned: TargetTasks | None) -> No
         return
     for tasks in (owned.active, owned.standby, owned.warmup):
         for subtopology_id, number in sorted(tasks):
-            found = configured.subtopologies.get(subtopology_id)
-            if found is None:
+            subtopology = configured.subtopologies.get(subtopology_id)
+            if subtopology is None:
                 raise invalid_request(
                     f"Subtopology {subtopology_id} does not exist in the topology."
                 )
-            if not 0 <= number < found.task_count:
+            if not 0 <= number < subtopology.task_count:
                 raise invalid_request(
                     f"Task {number} for subtopology {subtopology_id} is invalid. Number of "
-                    f"tasks for this subtopology: {found.task_count}"
+                    f"tasks for this subtopology: {subtopology.task_count}"
                 )

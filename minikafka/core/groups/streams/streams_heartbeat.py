@@ -151,10 +151,10 @@ class _Beat:
             # A static member that returns unchanged keeps its tasks.
             changed = command.instance_id is None or _matters(member, updated)
         topology = self._topology(updated)
-        configured, hashed = self._configured(topology)
+        configured, metadata_hash = self._configured(topology)
         check_tasks(configured, command.owned)
         self._note_offsets()
-        epoch = self._next_epoch(configured, hashed, changed)
+        epoch = self._next_epoch(configured, metadata_hash, changed)
         target_epoch, target = self._target(epoch, configured, updated)
         reconciled = self._reconciled(updated, target_epoch, target)
         if command.shuts_down:
@@ -257,26 +257,28 @@ class _Beat:
         group = self._group
         topics = self._table.topics
         configured = group.configured
-        hashed = group.metadata_hash
+        metadata_hash = group.metadata_hash
         if configured is None or group.has_stale_metadata:
-            hashed = group_hash(topics, topology.required_topics())
-            if configured is None or hashed != group.metadata_hash:
+            metadata_hash = group_hash(topics, topology.required_topics())
+            if configured is None or metadata_hash != group.metadata_hash:
                 configured = group.configured = configure_topics(topology, topics)
-        return configured, hashed
+        return configured, metadata_hash
 
     def _tell(self, code: StatusCode, detail: str) -> None:
         self._statuses.append(GroupStatus(code, detail))
 
     # --- the assignment --------------------------------------------------------------------
 
-    def _next_epoch(self, configured: ConfiguredTopology, hashed: int, changed: bool) -> int:
+    def _next_epoch(
+        self, configured: ConfiguredTopology, metadata_hash: int, changed: bool
+    ) -> int:
         """Return the resulting group epoch; add its record if it is a new one."""
         group = self._group
         stored = self._group.stored
         validated = -1 if configured.problem else configured.epoch
         following = replace(
             stored,
-            metadata_hash=hashed,
+            metadata_hash=metadata_hash,
             validated_topology_epoch=validated,
             assignment_configs=self._settings.assignment_configs,
         )
@@ -355,8 +357,8 @@ class _Beat:
         endpoints = None
         if group.endpoint_epoch != command.endpoint_epoch:
             shown = [
-                each
-                for member_id, each in group.members.items()
+                other
+                for member_id, other in group.members.items()
                 if member_id not in (updated.member_id, self.replaced_id)
             ]
             endpoints = _endpoint_partitions((*shown, updated), configured, self._table.topics)
@@ -377,11 +379,11 @@ class _Beat:
     def _tell_conditions(self, updated: StreamsMember, configured: ConfiguredTopology) -> None:
         if configured.problem is not None:
             self._statuses.append(configured.problem)
-        asking = self._group.shutdown_member_id
-        if asking is not None:
+        requester = self._group.shutdown_member_id
+        if requester is not None:
             self._tell(
                 StatusCode.SHUTDOWN_APPLICATION,
-                f"Streams group member {asking} encountered a fatal error and requested a "
+                f"Streams group member {requester} encountered a fatal error and requested a "
                 "shutdown for the entire application.",
             )
         names = [name for name, _ in updated.tags]
@@ -411,7 +413,7 @@ def _endpoint_partitions(
     """Return the source partitions of the tasks of each member that has an endpoint."""
 
     def partitions(tasks: Iterable[TaskId]) -> Sequence[tuple[str, tuple[int, ...]]]:
-        found = []
+        by_topic = []
         for subtopology_id, numbers in by_subtopology(tasks).items():
             subtopology = (configured.subtopologies or {}).get(subtopology_id)
             for name in () if subtopology is None else subtopology.source.sources:
@@ -419,8 +421,8 @@ def _endpoint_partitions(
                 count = 0 if topic is None else topic.partition_count
                 existing = tuple(number for number in numbers if number < count)
                 if existing:
-                    found.append((name, existing))
-        return found
+                    by_topic.append((name, existing))
+        return by_topic
 
     return tuple(
         EndpointPartitions(
@@ -435,9 +437,9 @@ def _endpoint_partitions(
 
 def _equal(given: Topology, known: Topology) -> bool:
     """Return whether two topologies are equal, in whatever order their parts are."""
-    parts = {each.subtopology_id: each for each in given.subtopologies}
+    parts = {subtopology.subtopology_id: subtopology for subtopology in given.subtopologies}
     return given.epoch == known.epoch and parts == {
-        each.subtopology_id: each for each in known.subtopologies
+        subtopology.subtopology_id: subtopology for subtopology in known.subtopologies
     }
 
 
@@ -470,8 +472,8 @@ def _assign(
         for member_id, member in members.items()
     }
     sources = {
-        name: TaskSource(each.task_count, bool(each.state_changelog_topics))
-        for name, each in subtopologies.items()
+        name: TaskSource(subtopology.task_count, bool(subtopology.state_changelog_topics))
+        for name, subtopology in subtopologies.items()
     }
     return assign_tasks(task_members, sources, settings.standby_replicas)
 

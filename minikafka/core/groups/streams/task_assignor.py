@@ -55,17 +55,17 @@ class _Quota:
     def __init__(self, task_count: int, member_count: int) -> None:
         self._tasks = task_count
         self._members = member_count
-        self.each = self._share()
+        self.per_member = self._share()
 
     def _share(self) -> int:
         return -(-self._tasks // self._members) if self._members else 0
 
     def reached(self, task_count: int) -> None:
         """Take a member that has its share out of the calculation."""
-        if task_count == self.each:
+        if task_count == self.per_member:
             self._members -= 1
             self._tasks -= task_count
-            self.each = self._share()
+            self.per_member = self._share()
 
 
 class _Process:
@@ -101,8 +101,8 @@ class _Assignor:
         self._had_state = _holders(members)
         self._active: dict[str, list[TaskId]] = {member_id: [] for member_id in members}
         self._standby: dict[str, list[TaskId]] = {member_id: [] for member_id in members}
-        count = sum(each.task_count for each in sources.values())
-        copies = sum(each.task_count for each in sources.values() if each.is_stateful)
+        count = sum(source.task_count for source in sources.values())
+        copies = sum(source.task_count for source in sources.values() if source.is_stateful)
         self._active_quota = _Quota(count, len(members))
         self._quota = _Quota(count + copies * standby_count, len(members))
 
@@ -159,7 +159,7 @@ class _Assignor:
             tasks, lambda task: self._least_loaded(self._had_state.get(task, ()))
         )
         for task in sorted(tasks):
-            process = min(self._processes.values(), key=lambda each: each.load)
+            process = min(self._processes.values(), key=lambda candidate: candidate.load)
             self._give(task, process.least_loaded(), active=True)
 
     def _return_active(self, tasks: Iterable[TaskId], holder: _Holder) -> list[TaskId]:
@@ -167,7 +167,7 @@ class _Assignor:
         left = []
         for task in tasks:
             member_id = holder(task)
-            if member_id is None or self._count(member_id) >= self._active_quota.each:
+            if member_id is None or self._count(member_id) >= self._active_quota.per_member:
                 left.append(task)
             else:
                 self._give(task, member_id, active=True)
@@ -188,10 +188,14 @@ class _Assignor:
                 self._give(task, member_id, active=False)
         for task in sorted(left, reverse=True):
             for _ in range(left[task]):
-                free = [each for each in self._processes.values() if task not in each.tasks]
+                free = [
+                    candidate
+                    for candidate in self._processes.values()
+                    if task not in candidate.tasks
+                ]
                 if not free:
                     break
-                process = min(free, key=lambda each: each.load)
+                process = min(free, key=lambda candidate: candidate.load)
                 self._give(task, process.least_loaded(), active=False)
 
     def _standby_holder(self, task: TaskId) -> str | None:
@@ -200,14 +204,14 @@ class _Assignor:
         if before is not None and self._has_room(before, task):
             return before
         holders = self._had_state.get(task, ())
-        free = [each for each in holders if task not in self._process(each).tasks]
-        found = self._least_loaded(free)
-        return found if found is not None and self._has_room(found, task) else None
+        free = [holder for holder in holders if task not in self._process(holder).tasks]
+        member_id = self._least_loaded(free)
+        return member_id if member_id is not None and self._has_room(member_id, task) else None
 
     def _has_room(self, member_id: str, task: TaskId) -> bool:
         return (
             task not in self._process(member_id).tasks
-            and self._count(member_id) < self._quota.each
+            and self._count(member_id) < self._quota.per_member
         )
 
 
@@ -223,6 +227,6 @@ def _holders(members: Mapping[str, TaskMember]) -> Mapping[TaskId, Sequence[str]
             rank = task not in member.standby, -member.offsets.get(task, 0), member_id
             ranked.setdefault(task, []).append(rank)
     return {
-        task: [member_id for *_, member_id in sorted(found, key=lambda each: each[:2])]
-        for task, found in ranked.items()
+        task: [member_id for *_, member_id in sorted(ranks, key=lambda entry: entry[:2])]
+        for task, ranks in ranked.items()
     }

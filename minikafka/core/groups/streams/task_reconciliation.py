@@ -97,29 +97,33 @@ class _TaskStep:
         Args:
             epoch: its epoch if it still has tasks to revoke.
         """
-        had = self._member.assigned
+        current = self._member.assigned
         target = self._target
-        ran = frozenset(had.active)
+        active = frozenset(current.active)
         missing = TargetTasks(
-            target.active - ran,
-            target.standby - had.standby,
-            target.warmup - had.warmup,
+            target.active - active,
+            target.standby - current.standby,
+            target.warmup - current.warmup,
         )
         free = self._free(missing)
         # The member has the state of these, so they only change their role.
-        to_standby = free.standby & (ran | had.warmup)
-        to_warmup = free.warmup & had.standby
+        to_standby = free.standby & (active | current.warmup)
+        to_warmup = free.warmup & current.standby
         revoked = AssignedTasks(
-            {task: since for task, since in had.active.items() if task not in target.active},
-            had.standby - target.standby - to_warmup - target.active,
-            had.warmup - target.warmup - to_standby - target.active,
+            {
+                task: since
+                for task, since in current.active.items()
+                if task not in target.active
+            },
+            current.standby - target.standby - to_warmup - target.active,
+            current.warmup - target.warmup - to_standby - target.active,
         )
         revokes = not revoked.is_empty and self.still_owns(revoked)
         waits_for_role = target.active if revokes else target.active - free.active
         kept = AssignedTasks(
-            {task: since for task, since in had.active.items() if task in target.active},
-            (had.standby & (target.standby | waits_for_role)) | to_standby,
-            (had.warmup & (target.warmup | waits_for_role)) | to_warmup,
+            {task: since for task, since in current.active.items() if task in target.active},
+            (current.standby & (target.standby | waits_for_role)) | to_standby,
+            (current.warmup & (target.warmup | waits_for_role)) | to_warmup,
         )
         if revokes:
             state = StreamsMemberState.UNREVOKED_TASKS
@@ -145,7 +149,7 @@ class _TaskStep:
     def _free(self, tasks: TargetTasks) -> TargetTasks:
         """Return the tasks that the member can get now."""
         group = self._group
-        had = self._member.assigned
+        current = self._member.assigned
         process_id = self._member.process_id
         active = group.active_process
         standby = group.standby_processes
@@ -156,8 +160,8 @@ class _TaskStep:
 
         def is_copied(task: TaskId) -> bool:
             """Return whether another member of the process has a copy."""
-            return (is_held(standby, task) and task not in had.standby) or (
-                is_held(warmup, task) and task not in had.warmup
+            return (is_held(standby, task) and task not in current.standby) or (
+                is_held(warmup, task) and task not in current.warmup
             )
 
         def runs_here(task: TaskId) -> bool:
@@ -170,7 +174,7 @@ class _TaskStep:
             frozenset(
                 task
                 for task in tasks.standby
-                if not (runs_here(task) and task not in had.active)
+                if not (runs_here(task) and task not in current.active)
                 and not is_held(standby, task)
                 and not is_copied(task)
             ),

@@ -64,8 +64,8 @@ class TokenRules(Struct, frozen=True):
 def unsecured_token(user: str, expires_ms: int) -> str:
     """Return a token without a signature."""
     claims = {"sub": user, "exp": expires_ms / 1000}
-    parts = (json.dumps(each).encode() for each in ({"alg": "none"}, claims))
-    return ".".join([*(urlsafe_b64encode(each).decode().rstrip("=") for each in parts), ""])
+    parts = (json.dumps(part).encode() for part in ({"alg": "none"}, claims))
+    return ".".join([*(urlsafe_b64encode(part).decode().rstrip("=") for part in parts), ""])
 
 
 def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
@@ -86,8 +86,8 @@ def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     scope = claims.get(rules.scope_claim)
     if type(scope) in (int, float):
         raise TokenRejected(f"The '{rules.scope_claim}' claim was not of type List")
-    granted = [each.strip() for each in _listed(scope) if isinstance(each, str)]
-    if any(each not in granted for each in rules.scope):
+    granted = [name.strip() for name in _listed(scope) if isinstance(name, str)]
+    if any(name not in granted for name in rules.scope):
         raise TokenRejected("the scope is too small", f"[{', '.join(rules.scope)}]")
     return user
 
@@ -117,7 +117,7 @@ def check_signed(
         raise TokenRejected("the token expires before it is valid")
     scope = claims.get(rules.scope_claim)
     items = _listed(scope) if isinstance(scope, str | list) else []
-    if len({each.strip() for each in items if isinstance(each, str)} - {""}) < len(items):
+    if len({name.strip() for name in items if isinstance(name, str)} - {""}) < len(items):
         raise TokenRejected("the scope must have different texts that are not empty")
     return BearerUser(_name(claims, rules).strip(), expires_ms)
 
@@ -140,8 +140,8 @@ def _parsed(
         raise TokenRejected("a token must have three parts with dots between them")
     try:
         header, claims = (
-            json.loads(decoded(each).decode(), object_pairs_hook=to_object, parse_constant=int)
-            for each in parts[:2]
+            json.loads(decoded(part).decode(), object_pairs_hook=to_object, parse_constant=int)
+            for part in parts[:2]
         )
         signature = decoded(parts[2])
     except (ValueError, RecursionError) as error:
@@ -152,10 +152,10 @@ def _parsed(
 
 
 def _without_repeats(members: list[tuple[str, Any]]) -> dict[str, Any]:
-    found = dict(members)
-    if len(found) < len(members):
+    by_name = dict(members)
+    if len(by_name) < len(members):
         raise TokenRejected("a name occurs twice in the token")
-    return found
+    return by_name
 
 
 def _listed(value: object) -> list[Any]:
@@ -172,8 +172,8 @@ def _check_parties(claims: dict[str, Any], rules: TokenRules) -> None:
     if rules.audience is None or (not rules.audience and claims.get("aud") is None):
         return
     audience = _listed(claims.get("aud"))
-    is_text = all(isinstance(each, str) for each in audience)
-    if not is_text or not any(each in rules.audience for each in audience):
+    is_text = all(isinstance(recipient, str) for recipient in audience)
+    if not is_text or not any(recipient in rules.audience for recipient in audience):
         raise TokenRejected("the token is for another audience")
 
 

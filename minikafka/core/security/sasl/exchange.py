@@ -107,19 +107,19 @@ class OauthExchange(SaslExchange):
             raise AuthenticationRefused(self._problem)
         acts_as, bearer = _parsed(token.decode("utf-8", "replace"))
         try:
-            found = self._check(bearer, wall_ms)
+            user = self._check(bearer, wall_ms)
         except TokenRejected as error:
             self._problem = '{"status":"invalid_token"}'
             if error.scope is not None:
                 self._problem = f'{{"status":"insufficient_scope", "scope":"{error.scope}"}}'
             return self._problem.encode()
-        if acts_as not in ("", found.name):
+        if acts_as not in ("", user.name):
             raise AuthenticationRefused(
                 f"Authentication failed: Client requested an authorization id ({acts_as}) that is "
-                f"different from the token's principal name ({found.name})"
+                f"different from the token's principal name ({user.name})"
             )
-        self.user = found.name
-        self.expires_ms = found.expires_ms
+        self.user = user.name
+        self.expires_ms = user.expires_ms
         return b""
 
 

@@ -54,7 +54,7 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
     except (ValueError, KeyError, TypeError, RecursionError) as error:
         form = 'it must be JSON like {"keys": [...]}'
         raise ConfigError(f"the JSON web key set is malformed: {form}") from error
-    keys = [(each, *found) for each in given if (found := _usable(each))]
+    keys = [(jwk, *loaded) for jwk in given if (loaded := _usable(jwk))]
     if not keys:
         raise ConfigError(
             "the JSON web key set has no public key for signatures: RSA, EC or OKP"
@@ -70,7 +70,11 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
             if algorithm in algorithms and _is_named(fields, header)
         ]
         if len(fitting) > 1:
-            fitting = [each for each in fitting if each[0].get("alg") in (None, algorithm)]
+            fitting = [
+                candidate
+                for candidate in fitting
+                if candidate[0].get("alg") in (None, algorithm)
+            ]
         if not fitting:
             raise UnknownKey("the token is signed with an unknown key or algorithm")
         if not _is_valid(fitting[0][1], str(algorithm), signed, signature):

@@ -125,7 +125,9 @@ def jaas_sections(
         sections[section] = []
         while not reader.takes("}"):
             module = reader.module()
-            options = {key: _PROPERTY.sub(filled, each) for key, each in module.options.items()}
+            options = {
+                key: _PROPERTY.sub(filled, value) for key, value in module.options.items()
+            }
             sections[section].append(LoginModule(module.name, options))
         if not reader.takes(";"):
             raise reader.error(f"must have a semicolon after the }} of {section}")
@@ -149,17 +151,17 @@ class _Reader:
 
     def error(self, problem: str) -> ConfigError:
         line = self._text.count("\n", 0, self._position) + 1
-        place = f"{self._name}, line {line}," if self._is_file else self._name
+        location = f"{self._name}, line {line}," if self._is_file else self._name
         if self._text.startswith("#", self._position):
             problem = "has a # outside of quotes; a comment begins with // or /*"
-        return ConfigError(f"{place} {problem}")
+        return ConfigError(f"{location} {problem}")
 
     def takes(self, sign: str) -> bool:
         """Skip the sign and return True if it comes next."""
-        found = self._text.startswith(sign, self._position)
-        if found:
+        is_next = self._text.startswith(sign, self._position)
+        if is_next:
             self._move_to(self._position + 1)
-        return found
+        return is_next
 
     def text(self) -> str | None:
         """Return the next word or quoted text; None if something else comes next."""

@@ -127,5 +127,5 @@ class ScramExchange(SaslExchange):
             raise InvalidCredentials("Invalid client credentials")
         self.user = account.user
         self.expires_ms = account.expires_ms
-        proved = hmac.digest(account.keys.server_key, signed, self._hash)
-        return b"v=" + b64encode(proved)
+        server_signature = hmac.digest(account.keys.server_key, signed, self._hash)
+        return b"v=" + b64encode(server_signature)

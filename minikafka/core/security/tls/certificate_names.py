@@ -74,7 +74,7 @@ class _Rule(Struct, frozen=True):
 
 @lru_cache(maxsize=16)
 def _rules(text: str) -> tuple[_Rule, ...]:
-    found = []
+    rules = []
     for part in _SPLITTER.finditer(text.strip()):
         rule = part["rule"]
         match = _PARSER.match(rule)
@@ -83,10 +83,10 @@ def _rules(text: str) -> tuple[_Rule, ...]:
             problem = f"Invalid rule: `{rule}`, unmatched substring: `{rule[end:]}`"
             raise ConfigError(f"{problem}; {_CONFIG} must look like RULE:PATTERN/NAME/,DEFAULT")
         if match[1] is not None:
-            found.append(_Rule(None))
+            rules.append(_Rule(None))
         elif match[2] is not None:
-            found.append(_Rule(_pattern(match[2]), match[3], match[4]))
-    return tuple(found)
+            rules.append(_Rule(_pattern(match[2]), match[3], match[4]))
+    return tuple(rules)
 
 
 def _pattern(text: str) -> str:
@@ -123,9 +123,9 @@ def mapped_name(name: str, rules: str) -> str:
     'CN=alice,OU=dev'
     """
     for rule in _rules(rules):
-        found = rule.apply(name)
-        if found is not None:
-            return found
+        user = rule.apply(name)
+        if user is not None:
+            return user
     raise NoMatchingRule(f"No rules apply to {name}")
 
 
@@ -145,7 +145,7 @@ def distinguished_name(certificate: bytes) -> str:
         value = encoded[_header(encoded)[1] :]  # after the object id
         return f"{attribute.oid.dotted_string}=#{value.hex()}"
 
-    return ",".join("+".join(map(text, each)) for each in reversed(subject.rdns))
+    return ",".join("+".join(map(text, rdn)) for rdn in reversed(subject.rdns))
 
 
 def _header(encoded: bytes) -> tuple[int, int]:
