@@ -390,7 +390,9 @@ class StandaloneBroker:
     def registration_problem(self) -> str:
         """The last reason why the broker could not register, after a colon, or an empty string."""
         machine = self._node.broker.quorum.machine
-        if machine.survey is not None and (awaited := machine.survey.awaited(machine.voters)):
+        if machine.survey is not None and (
+            awaited := machine.survey.awaited_voters(machine.voters)
+        ):
             return (
                 f": this voter has no metadata, so it waits for {named(tuple(awaited))}. Start each "
                 "missing voter, with an empty data directory if its files are lost"

@@ -168,7 +168,7 @@ class _Parser:
                 self._at = len(self._text) if end < 0 else end + 1
             elif (atom := self._parse_atom(depth)) is not None:
                 sequences[-1].append(self._parse_quantifier(atom))
-        return self._build.either([self._build.sequence(parts) for parts in sequences])
+        return self._build.alternation([self._build.sequence(parts) for parts in sequences])
 
     def _parse_quantifier(self, part: Part) -> Part:
         counts = self._consume_match(_COUNTS)
@@ -199,7 +199,7 @@ class _Parser:
             return self._parse_group(depth)
         for mark in (char, self._text[self._at : self._at + 2]):
             if mark in _CHECKS and self._skip(mark):
-                return self._build.check(_CHECKS[mark])
+                return self._build.assertion(_CHECKS[mark])
         if self._skip("."):
             ends = "" if "s" in self._flags else _LINE_ENDS
             return self._build_class_matcher(lambda char: char not in ends)
@@ -221,7 +221,7 @@ class _Parser:
         return self._peek() == "\\" and any(self._skip(f"\\{char}") for char in "123456789RX")
 
     def _build_class_matcher(self, members: _Class) -> Part:
-        check = self._build.check(lambda text, at: at < len(text) and members(text[at]))
+        check = self._build.assertion(lambda text, at: at < len(text) and members(text[at]))
         return self._build.sequence([check, self._build.char(_ANY)])
 
     def _parse_group(self, depth: int) -> Part | None:
@@ -256,7 +256,7 @@ class _Parser:
                 programs.append(self.compile(part))
             return _search(programs[0], text, position, anywhere=False) == wanted
 
-        return self._build.check(check)
+        return self._build.assertion(check)
 
     # --- characters ------------------------------------------------------------------------
 

@@ -199,9 +199,9 @@ def test_group_migrates_from_the_classic_to_the_consumer_protocol_online(
         new = join()
         until(lambda: shared(old, new), "they do not share")
         until(lambda: set(everything()) <= set(read(old, new)), "they do not read all")
-        assert group(kafka).classic_count == 1
+        assert group(kafka).classic_member_count == 1
     until(lambda: new.owned == ALL, "the new one does not take over")
-    assert group(kafka).classic_count == 0
+    assert group(kafka).classic_member_count == 0
 
 
 def test_group_goes_back_to_the_classic_protocol(

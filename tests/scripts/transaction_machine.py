@@ -61,7 +61,7 @@ class TransactionMachine:
             found = decode_transaction(*encode_transaction(record, 1 if self.version else 0))
             assert found is not None
             machine.replay((found,))
-        machine.loaded(self._now())
+        machine.on_loaded(self._now())
         return machine
 
     def _coordinator(self, command: Command) -> list[str]:
@@ -165,7 +165,7 @@ class TransactionMachine:
 
     def _say_owed(self) -> list[str]:
         lines = []
-        for owed in self.machine.take_owed():
+        for owed in self.machine.take_pending_markers():
             self.owed[owed.transactional_id] = owed
             end = "commit" if owed.committed else "abort"
             where = ",".join(map(str, owed.partitions)) or "nowhere"

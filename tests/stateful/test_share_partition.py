@@ -48,7 +48,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
     def begin(self) -> None:
         limits = ShareLimits(_LIMIT, _LOCK_MS, 12, has_dead_letters=True)
         self.share = SharePartition(self.start, self.written, limits)
-        self.dead = self.share.take_dead()
+        self.dead = self.share.take_dead_letters()
 
     @rule(gap=st.integers(0, 2), size=st.integers(1, 4))
     def produce(self, gap: int, size: int) -> None:
@@ -120,8 +120,8 @@ class SharePartitionMachine(RuleBasedStateMachine):
         """The first dead letter was written."""
         letter = self.dead.pop(0)
         assert not self.accepted.intersection(range(letter.first, letter.last + 1))
-        self._write(self.share.bury(letter))
-        self.share.move_start()
+        self._write(self.share.archive_dead_letters(letter))
+        self.share.advance_start_offset()
 
     @precondition(lambda self: self.pending is None)
     @rule(member=_members)
@@ -143,8 +143,8 @@ class SharePartitionMachine(RuleBasedStateMachine):
                 self.held.pop(at, None)
                 if kind == ACCEPT:
                     self.accepted.add(at)
-        self.share.settle(transition, ok=ok)
-        self.dead += self.share.take_dead()
+        self.share.complete_transition(transition, ok=ok)
+        self.dead += self.share.take_dead_letters()
 
     @rule(member=_members, first=st.integers(0, 20), size=st.integers(0, 5))
     def lie(self, member: str, first: int, size: int) -> None:
@@ -160,7 +160,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
         mine = [at for at, held in self.held.items() if held.member == member]
         for each in transition.slices:
             assert all(at in mine for at in range(each.first, each.last + 1))
-        self.share.settle(transition, ok=False)
+        self.share.complete_transition(transition, ok=False)
 
     @rule(ms=st.integers(1, 12))
     def wait(self, ms: int) -> None:
@@ -177,8 +177,8 @@ class SharePartitionMachine(RuleBasedStateMachine):
         for at in late:
             del self.held[at]
         self._write(batches)
-        self.share.move_start()
-        self.dead += self.share.take_dead()
+        self.share.advance_start_offset()
+        self.dead += self.share.take_dead_letters()
 
     @precondition(lambda self: self.pending is None)
     @rule()

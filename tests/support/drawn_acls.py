@@ -156,7 +156,7 @@ def authorizer_of(world: World) -> StandardAuthorizer:
         "super.users": world.super_users,
         "allow.everyone.if.no.acl.found": str(world.allows_without_acl),
     }
-    acls = AclIndex().changed(dict.fromkeys(world.acls, True))
+    acls = AclIndex().with_changes(dict.fromkeys(world.acls, True))
     authorizer = configured_authorizer(config, lambda: acls)
     assert authorizer is not None
     return authorizer

@@ -390,7 +390,7 @@ class QuorumNet:
         ):
             return
         snapshot = SnapshotId(end, machine.log.epochs.epoch_of(end - 1))
-        voters = voters_record(machine.history.below(end), 0)
+        voters = voters_record(machine.history.voters_before(end), 0)
         machine.snapshots.write(snapshot, snapshot_bytes([b"x"], snapshot, 0, [voters]))
         machine.clean(0, -1, 0)
         self.carry(node, machine.take_effects())

@@ -15,7 +15,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
 from minikafka.broker.loggers import change_levels
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.metadata.configs import ConfigRefusal, preprocess
+from minikafka.core.metadata.configs import ConfigRefusal, prevalidate_changes
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,
@@ -51,7 +51,7 @@ async def change_configs(
     broker = context.broker
     # A forwarding broker has already checked that the request names that broker.
     receiver = None if context.from_broker else broker.node_id
-    checks = preprocess(
+    checks = prevalidate_changes(
         broker.image,
         command.resources,
         receiver,

@@ -117,8 +117,8 @@ async def _of_group(
     def query(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
         groups.check_fetch(group_id, *member)
         if stable:
-            unstable.update(dict.fromkeys(groups.unstable(group_id)))
-        return dict(groups.committed(group_id))
+            unstable.update(dict.fromkeys(groups.unstable_partitions(group_id)))
+        return dict(groups.committed_offsets_of(group_id))
 
     try:
         context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)

@@ -39,7 +39,7 @@ async def sasl_handshake(request: SaslHandshakeRequest, context: RequestContext)
     if not isinstance(session, SaslSession) or session.is_complete:
         raise KafkaError(ErrorCode.ILLEGAL_SASL_STATE)
     response = {"error_code": ErrorCode.NONE, "mechanisms": session.mechanisms}
-    if session.choose(request.mechanism, raw_tokens=context.api_version == 0):
+    if session.select_mechanism(request.mechanism, raw_tokens=context.api_version == 0):
         return response
     code = ErrorCode.UNSUPPORTED_SASL_MECHANISM
     return await rejected({**response, "error_code": code}, context)

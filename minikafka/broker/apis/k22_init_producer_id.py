@@ -23,7 +23,7 @@ from minikafka.broker.apis.registry import api, shown_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.transactions.initializing import check_form
+from minikafka.core.transactions.initializing import check_init_request
 from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID
 from minikafka.core.transactions.transaction_commands import InitProducerId, ProducerIdentity
 from minikafka.core.wire.shapes import Shape, optional, to_ms
@@ -69,7 +69,7 @@ async def init_producer_id(request: InitProducerIdRequest, context: RequestConte
         to_ms(request.transaction_timeout),
         None if known_id == NO_PRODUCER_ID else expected,
     )
-    check_form(command, context.broker.config.transaction_max_timeout_ms)
+    check_init_request(command, context.broker.config.transaction_max_timeout_ms)
     context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
     answer = await context.broker.transactions.write_with_id(
         command.transactional_id,

@@ -141,7 +141,7 @@ class QuotaDispatcher(Dispatcher):
             client_id = decode_header(frame).client_id
         except FrameError:
             return False
-        return self._quotas.limits(connection.session.principal.name, client_id or "")
+        return self._quotas.has_limit(connection.session.principal.name, client_id or "")
 
     def _pause(self, delay_ms: int, action: Callable[[], None]) -> None:
         deadline_ms = self._broker.clock.monotonic_ms() + delay_ms
@@ -212,7 +212,7 @@ class QuotaDispatcher(Dispatcher):
             size = _size(header, value)
             throttle_ms = max(throttle_ms, quotas.fetched.record(*client, size, now_ms))
             if throttle_ms and key == ApiKey.FETCH:
-                quotas.fetched.take_back(*client, size, now_ms)
+                quotas.fetched.unrecord(*client, size, now_ms)
         return throttle_ms
 
     def _emptied(self, request: FetchRequest, response: FetchResponse) -> FetchResponse:

@@ -55,7 +55,7 @@ class CoordinatorMachine(Protocol):
     def commit(self, records: Sequence[Any], /) -> None:
         """Make committed records visible to readers."""
 
-    def loaded(self, now: Moment, /) -> None:
+    def on_loaded(self, now: Moment, /) -> None:
         """Start work: the whole log is replayed."""
 
     def unload(self, error: ErrorCode, /) -> None:
@@ -67,7 +67,7 @@ class CoordinatorMachine(Protocol):
     def tick(self, now: Moment, /) -> Decision[None] | None:
         """Do the first task that is due; return None if nothing is due."""
 
-    def check_now(self, now: Moment, /) -> None:
+    def schedule_expiry_check_now(self, now: Moment, /) -> None:
         """Let the next `tick` do all periodic checks."""
 
 
@@ -286,7 +286,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             self.coordinator.replay(records)
             self.coordinator.commit(records)
         self.loading = False
-        self.coordinator.loaded(self._now())
+        self.coordinator.on_loaded(self._now())
 
     def _read(self, batch: Batch) -> list[Any]:
         """Return the decoded records of a batch."""
@@ -372,7 +372,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def check_now(self) -> None:
         """Do all periodic checks of the machine now."""
         if not self.loading:
-            self.coordinator.check_now(self._now())
+            self.coordinator.schedule_expiry_check_now(self._now())
             self.tick()
 
     def tick(self) -> None:

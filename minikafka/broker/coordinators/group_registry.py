@@ -179,8 +179,8 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         index = partition.topic_partition.partition
         seeds = services.seeds.child(f"groups:{index}:{leader_epoch}")
         coordinator = GroupCoordinator(self._limits, seeds)
-        coordinator.on_topics(self._topics.topics, ())
-        coordinator.on_times(self._times, self._default_times)
+        coordinator.update_topics(self._topics.topics, ())
+        coordinator.set_group_times(self._times, self._default_times)
         return GroupCoordinatorRunner(
             partition,
             coordinator,
@@ -199,9 +199,9 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         return cast("Sequence[GroupCoordinatorRunner]", super().all())
 
     def skip(self, ms: int, *, first: bool) -> None:
-        """Prepare for an advance of the clock; see `GroupCoordinator.skip`."""
+        """Prepare for an advance of the clock; see `GroupCoordinator.prepare_clock_skip`."""
         for each in self.all():
-            each.coordinator.skip(ms, self.connected, first=first)
+            each.coordinator.prepare_clock_skip(ms, self.connected, first=first)
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
@@ -218,10 +218,10 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         removed = [name for name, _ in delta.topics_removed]
         topic_ids = [topic_id for _, topic_id in delta.topics_removed]
         for each in self.all():
-            each.coordinator.on_topics(self._topics.topics, changed)
+            each.coordinator.update_topics(self._topics.topics, changed)
             if removed and not each.loading:
                 each.write(
-                    lambda coordinator, now: coordinator.topics_removed(removed, topic_ids)
+                    lambda coordinator, now: coordinator.on_topics_removed(removed, topic_ids)
                 )
 
     def _follow_configs(self, image: MetadataImage) -> None:
@@ -237,4 +237,4 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self._times = times
         self._default_times = GroupTimes.of(image.broker_config(), {})
         for each in self.all():
-            each.coordinator.on_times(self._times, self._default_times)
+            each.coordinator.set_group_times(self._times, self._default_times)

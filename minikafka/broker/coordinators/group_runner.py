@@ -123,7 +123,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         for record in decision.records if decision is not None else ():
             if not isinstance(record, OffsetRecord):
                 self.changed_ms[record.group_id] = self._clock.steady_ms()
-                if not self.coordinator.table.is_known(record.group_id):
+                if not self.coordinator.table.has_group(record.group_id):
                     del self.changed_ms[record.group_id]
         if self._observer is not None:
             self._observer.coordinated(self, decision, answer)

@@ -21,7 +21,7 @@ from minikafka.core.base.ids import BrokerId, LeaderEpoch, TopicPartition
 from minikafka.core.transactions.marker_queue import (
     MarkerOutcome,
     MarkersOwed,
-    by_leader,
+    group_by_leader,
     outcome_of,
 )
 from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
@@ -59,7 +59,7 @@ class MarkerSender:
         left = owed.partitions
         pause_ms = _PAUSE_MS
         while left:
-            asked, gone = by_leader(left, self._leader_of)
+            asked, gone = group_by_leader(left, self._leader_of)
             outcomes = dict.fromkeys(gone, MarkerOutcome.NEEDLESS)
             answers = [(each, self._ask(leader, each)) for leader, each in asked.items()]
             for partitions, answer in answers:
@@ -72,7 +72,7 @@ class MarkerSender:
                 if outcomes.get(each, MarkerOutcome.AGAIN) is MarkerOutcome.AGAIN
             )
             if left:
-                coordinated.coordinator.mark(owed, left)
+                coordinated.coordinator.set_partitions_awaiting_markers(owed, left)
                 pause_ms = await self._pause(pause_ms)
         while not await self._completed():
             pause_ms = await self._pause(pause_ms)

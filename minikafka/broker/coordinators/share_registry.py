@@ -65,4 +65,4 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
         removed = [topic_id for _, topic_id in delta.topics_removed]
         for each in self.all():
             if removed and not each.loading:
-                each.write(lambda coordinator, now: coordinator.topics_removed(removed))
+                each.write(lambda coordinator, now: coordinator.on_topics_removed(removed))

@@ -52,6 +52,6 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
     def _coordinated(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
-        for owed in self.coordinator.take_owed():
+        for owed in self.coordinator.take_pending_markers():
             sender = MarkerSender(self._services, self, owed, self.leader_epoch)
             self._services.work.keep_going("markers", sender.run())

@@ -150,7 +150,7 @@ class AppliedMetadata:
     def load(self, snapshot: SnapshotId) -> None:
         """Replace the image by the content of a snapshot."""
         # Imported with the first snapshot.
-        from minikafka.core.metadata.snapshot import difference
+        from minikafka.core.metadata.snapshot import delta_between
 
         self.close()
         while self._rest:
@@ -160,7 +160,7 @@ class AppliedMetadata:
             [decode_record(payload) for payload in payloads], *snapshot
         )
         self._snapshots.reset()
-        delta = difference(self._metadata.image, image)
+        delta = delta_between(self._metadata.image, image)
         self._take(image, delta, delta)
 
     def _take(self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta) -> None:
@@ -251,7 +251,7 @@ class SnapshotKeeper:
         self.reset()
         machine = self._machine
         snapshot = SnapshotId(image.offset, image.epoch)
-        voters = machine.history.below(image.offset)
+        voters = machine.history.voters_before(image.offset)
         control: list[DecodedRecord] = []
         if not voters.is_static:
             control.append(kraft_version_record(1, timestamp_ms))
@@ -305,4 +305,4 @@ class MetadataPublisher:
         """
         if not self.begun and 0 <= self._broker_epoch() < image.offset:
             self.begun = True
-            self._apply(image, image.everything())
+            self._apply(image, image.full_delta())

@@ -2,7 +2,7 @@
 
 A leader makes its followers truncate to its own log. After a start from files, that log can be
 empty or an old backup, and no file need show it. So a log is doubtful until the controller vouches
-for it (`leadership.is_vouched_for`). Kafka has no counterpart: DIVERGENCE(best-copy).
+for it (`leadership.has_all_committed_records`). Kafka has no counterpart: DIVERGENCE(best-copy).
 
 Rules of this file
     doubtful-log-does-not-lead: A doubtful log leads only after every other replica has responded,

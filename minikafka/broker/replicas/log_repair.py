@@ -21,7 +21,7 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset
-from minikafka.core.log.checking.verification import verification
+from minikafka.core.log.checking.verification import verify_and_repair
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.segment import Segment
@@ -121,7 +121,7 @@ class LogRepair:
 
     async def _verify(self, partition: Partition) -> None:
         cost = 0
-        for size in verification(partition.log):
+        for size in verify_and_repair(partition.log):
             cost += size + _BATCH_BYTES
             if cost >= _STEP_BYTES:
                 cost = 0

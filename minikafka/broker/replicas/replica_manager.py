@@ -32,7 +32,7 @@ from minikafka.core.log.directory import (
     claim_directory,
     claimed_by,
     is_foreign,
-    mark_file,
+    missing_records_file,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
@@ -47,7 +47,7 @@ from minikafka.core.metadata.image_parts import (
     MetadataDelta,
     PartitionImage,
 )
-from minikafka.core.metadata.leadership import is_vouched_for
+from minikafka.core.metadata.leadership import has_all_committed_records
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.quota import ReplicationQuota, throttled_partitions
@@ -306,7 +306,7 @@ class ReplicaManager:
         for partition in tuple(self._partitions.values()):
             if partition.log.durable_end_offset < partition.log.log_end_offset:
                 partition.log.flush()
-            partition.log.save_point()
+            partition.log.save_recovery_point()
 
     def release(self) -> None:
         """Free the records in memory, after the broker has ended."""
@@ -339,7 +339,7 @@ class ReplicaManager:
 
     def trust(self, partition: Partition) -> None:
         """Let a doubtful log lead and serve consumers."""
-        self._storage.delete(mark_file(partition.log.name))
+        self._storage.delete(missing_records_file(partition.log.name))
         partition.is_doubtful = partition.is_last_resort = False
 
     def log_extents(self) -> dict[str, LogExtent]:
@@ -485,12 +485,12 @@ class ReplicaManager:
             partition.is_last_resort = (
                 self.node_id in state.isr + state.elr + state.last_known_elr
             )
-            if not is_vouched_for(state, self.node_id, has_elr=image.has_elr):
+            if not has_all_committed_records(state, self.node_id, has_elr=image.has_elr):
                 log.remove_impossible_end(state.leader_epoch)
         return partition
 
     def _is_marked(self, partition: Partition) -> bool:
-        return self._storage.size(mark_file(partition.log.name)) > 0
+        return self._storage.size(missing_records_file(partition.log.name)) > 0
 
     def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
         if partition.is_doubtful:
@@ -509,9 +509,9 @@ class ReplicaManager:
             if self._is_marked(partition):
                 # This must precede the first fetch, with which the follower would join the ISR.
                 partition.log.truncate_fully(0)
-                self._storage.delete(mark_file(partition.log.name))
+                self._storage.delete(missing_records_file(partition.log.name))
                 partition.is_held = False
-        is_vouched = is_vouched_for(state, self.node_id, has_elr=self._image.has_elr)
+        is_vouched = has_all_committed_records(state, self.node_id, has_elr=self._image.has_elr)
         if is_vouched and not self._is_marked(partition):
             self.trust(partition)
 

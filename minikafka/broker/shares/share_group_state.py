@@ -24,17 +24,17 @@ from minikafka.core.base.ids import Offset, TopicId
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
-    from_pairs,
-    pairs_of,
+    partition_pairs,
+    partitions_from_pairs,
 )
 from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.share.share_heartbeat import check_share_heartbeat
 from minikafka.core.groups.share.share_state import (
-    begin_altering,
+    begin_alter_offsets,
     begin_deletion,
     end_deletion,
-    share_state_begun,
+    end_state_initialization,
     state_to_delete,
 )
 from minikafka.core.groups.state.group_table import GroupTable
@@ -78,7 +78,7 @@ class ShareGroupState:
             place: self._work.spawn(
                 self._persister.initialize(ShareKey(group_id, *place), found.group_epoch)
             )
-            for place in pairs_of(found.initialize)
+            for place in partition_pairs(found.initialize)
         }
         results = {place: await self._tried(wait_for(each)) for place, each in asked.items()}
         await self._note(group_id, results)
@@ -86,8 +86,10 @@ class ShareGroupState:
     async def _note(self, group_id: str, results: Mapping[Place, KafkaError | None]) -> None:
         """Record the partitions that have their share state now, then those that failed."""
         for ok in (True, False):
-            done = from_pairs(each for each, error in results.items() if (error is None) is ok)
-            begun = partial(share_state_begun, group_id=group_id, partitions=done, ok=ok)
+            done = partitions_from_pairs(
+                each for each, error in results.items() if (error is None) is ok
+            )
+            begun = partial(end_state_initialization, group_id=group_id, partitions=done, ok=ok)
             if done:
                 # After an error, the next coordinator or a later heartbeat tries again.
                 with suppress(KafkaError):
@@ -102,9 +104,9 @@ class ShareGroupState:
             KafkaError: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP; and as
                 `GroupCoordinatorRunner.write`.
         """
-        places = from_pairs(offsets)
+        places = partitions_from_pairs(offsets)
         epoch = await self._write(
-            group_id, lambda table: begin_altering(table, group_id, places)
+            group_id, lambda table: begin_alter_offsets(table, group_id, places)
         )
         results: dict[Place, KafkaError | None] = {}
         for place, offset in offsets.items():
@@ -164,7 +166,7 @@ class ShareGroupState:
         found = self._groups.of(group_id).read(
             lambda coordinator: state_to_delete(coordinator.table, group_id)
         )
-        for place in pairs_of(found):
+        for place in partition_pairs(found):
             error = await self._tried(self._persister.delete(ShareKey(group_id, *place)))
             if error is not None and error.code is not ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 raise error

@@ -150,7 +150,7 @@ class SharePartitionRunner:
         self._state_epoch = stored.state_epoch
         start_offset = self._start_offset(stored)
         self.share = SharePartition(start_offset, stored.batches, self._limits())
-        self._bury(self.share.take_dead())
+        self._bury(self.share.take_dead_letters())
         self.changed.wake()
 
     def _limits(self) -> ShareLimits:
@@ -295,10 +295,10 @@ class SharePartitionRunner:
         assert self.share is not None
         for write in writes:
             if write.transition is not None:
-                self.share.settle(write.transition, ok=error is None)
-                self._bury(self.share.take_dead())
+                self.share.complete_transition(write.transition, ok=error is None)
+                self._bury(self.share.take_dead_letters())
             else:
-                self.share.move_start()
+                self.share.advance_start_offset()
                 self._bury(write.dead)
             if error is None:
                 write.answer.set(None)
@@ -324,7 +324,7 @@ class SharePartitionRunner:
     async def _bury_one(self, dead: DeadRecords) -> None:
         await self._dead_letters.write(self.key, self.partition, dead)
         if self.share is not None and not self.dropped:
-            self._enqueue(_Write(self.share.bury(dead)))
+            self._enqueue(_Write(self.share.archive_dead_letters(dead)))
 
     # --- time ------------------------------------------------------------------------------
 
@@ -339,6 +339,6 @@ class SharePartitionRunner:
             return
         batches = share.expire(self._services.clock.monotonic_ms())
         if batches:
-            self._enqueue(_Write(batches, dead=share.take_dead()))
+            self._enqueue(_Write(batches, dead=share.take_dead_letters()))
             self.changed.wake()
         self.arm()

@@ -74,11 +74,11 @@ def _broker_login(security: ClusterSecurity) -> ClientLogin:
             f"sasl.enabled.mechanisms of the listener {security.link.name}; it is {given or 'not set'}"
         )
     module = modules[mechanism]
-    login = module.own_login or next(iter(security.users.items()), None)
+    login = module.username_and_password or next(iter(security.users.items()), None)
     if login is None:
         raise ConfigError(
             f"brokers have no login for the listener {security.link.name}: set "
-            f"{configs.own_name('sasl.jaas.config', mechanism)}={module_name(mechanism)} required "
+            f"{configs.prefixed_name('sasl.jaas.config', mechanism)}={module_name(mechanism)} required "
             'username="NAME" password="PASSWORD" ...;'
         )
     return password_login(mechanism, *login)

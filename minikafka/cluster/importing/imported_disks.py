@@ -25,7 +25,7 @@ from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT
 from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
 from minikafka.core.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
 from minikafka.core.metadata.names import is_internal_topic
-from minikafka.core.metadata.placement import place
+from minikafka.core.metadata.placement import place_replicas
 
 _INTERNAL_COUNT = 50
 """Kafka's number of partitions of its internal topics. It determines the coordinator of a group."""
@@ -104,7 +104,9 @@ def imported_image(
     """Return the metadata of the imported topics. A partition without a log is empty."""
     images: dict[str, TopicImage] = {}
     for name, topic in topics.items():
-        placed = place(brokers.values(), topic.partition_count, replication_factor, generator)
+        placed = place_replicas(
+            brokers.values(), topic.partition_count, replication_factor, generator
+        )
         partitions = [
             _in_sync_partition(replicas, logs.get(TopicPartition(name, number)))
             for number, replicas in enumerate(placed)

@@ -29,7 +29,7 @@ from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.opening import loaded_segments
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
-from minikafka.core.log.recovery import write_compacted, write_log_start
+from minikafka.core.log.recovery import write_compaction_checkpoint, write_log_start
 from minikafka.core.log.segment import segment_name
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
@@ -92,7 +92,7 @@ def load_log(
         content = file_content(file.path)
         content = without_preallocation(content) if file is files[-1] else content
         storage.append(segment_name(name, file.base_offset), content)
-    write_compacted(storage, name, _EVERYWHERE, ())
+    write_compaction_checkpoint(storage, name, _EVERYWHERE, ())
     if files and directory.log_start_offset > files[0].base_offset:
         write_log_start(storage, name, directory.log_start_offset)
     segments = loaded_segments(storage, name, memory, repair=False)

@@ -32,7 +32,7 @@ class ConnectionGate:
         self._waiting: dict[int, Connection] = {}
         self._wake_ms: int | None = None
         for listener, connection in open_connections:
-            self._quotas.count(
+            self._quotas.add_open_connection(
                 connection.number, listener, _normalize_address(connection.peer_host)
             )
 
@@ -40,7 +40,7 @@ class ConnectionGate:
         """Admit a new connection, now or later, or close it."""
         connection.mute()
         self._waiting[connection.number] = connection
-        self._quotas.arrive(
+        self._quotas.queue_connection(
             connection.number, listener, _normalize_address(connection.peer_host)
         )
         self._admit_waiting()
@@ -48,12 +48,12 @@ class ConnectionGate:
     def on_connection_lost(self, number: int) -> None:
         """Let another connection take the place of one that has closed."""
         self._waiting.pop(number, None)
-        self._quotas.leave(number)
+        self._quotas.remove_connection(number)
         self._admit_waiting()
 
     def _admit_waiting(self) -> None:
         now_ms = self._broker.clock.monotonic_ms()
-        decided, next_ms = self._quotas.admissions(now_ms)
+        decided, next_ms = self._quotas.admit_waiting(now_ms)
         for admission in decided:
             connection = self._waiting.pop(admission.number)
             if admission.admitted:

@@ -142,7 +142,7 @@ def _provider_tls_context(configs: ListenerConfigs) -> ssl.SSLContext:
     """Return the TLS settings for the provider: as in Kafka, the `ssl.*` options of JAAS."""
     from minikafka.broker.net.tls.client_context import client_context
 
-    text = configs.own_text("sasl.jaas.config", "OAUTHBEARER")
+    text = configs.prefixed_text("sasl.jaas.config", "OAUTHBEARER")
     options = {} if text is None else login_module(text).options
     return client_context(ListenerConfigs("PROVIDER", (options,)))
 

@@ -114,7 +114,7 @@ def token_rules(configs: ListenerConfigs, release: str) -> TokenRules:
 
 
 def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
-    text = configs.own_text("sasl.jaas.config", _MECHANISM)
+    text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
     options = {} if text is None else login_module(text).options
 
     def jaas_option(name: str) -> str:
@@ -208,7 +208,7 @@ class SaslListener:
         version = int.from_bytes(frame[2:4])
         request = _REQUESTS.get(key, SaslRequest.OTHER)
         is_served = key in SERVED and version <= SERVED[key].max
-        if session.admits(request, now_ms, is_served=is_served):
+        if session.admit_request(request, now_ms, is_served=is_served):
             self._handler.on_frame(frame, connection, slot)
         elif session.has_expired(now_ms):
             # As in Kafka, clients that do not authenticate again in time just lose the connection.
@@ -271,7 +271,7 @@ class SaslListener:
         configs = self._configs()
         try:
             if mechanism == "PLAIN":
-                text = configs.own_text(_JAAS, mechanism)
+                text = configs.prefixed_text(_JAAS, mechanism)
                 self._passwords = {} if text is None else login_module(text).passwords
             elif mechanism == "OAUTHBEARER":
                 is_ready = self._keys is not None or key_set_url(configs) is None

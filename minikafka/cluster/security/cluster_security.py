@@ -99,7 +99,7 @@ class ClusterSecurity:
 
     def has_generated_keystore(self, listener: ClientListener) -> bool:
         """Return True if the certificate of a listener is from the authority in `ca_file`."""
-        return self.configs_of(listener).own_name(_KEYS[0]) in self.configs
+        return self.configs_of(listener).prefixed_name(_KEYS[0]) in self.configs
 
     def new_key(self, listener: ClientListener, *, expired: bool, trusted: bool) -> bytes:
         """Return a new key with its certificate for a listener; see `RunCertificates.broker_key`.
@@ -206,7 +206,7 @@ class ClusterSecurity:
             lacks = "a truststore with the authority of the brokers' certificate"
             access = replace(access, lacks=(*access.lacks, lacks))
         wanted = configs.client_auth(listener.protocol)
-        if wanted != "none" and configs.own_name(_TRUSTED[0]) in self.configs:
+        if wanted != "none" and configs.prefixed_name(_TRUSTED[0]) in self.configs:
             assert self._made is not None
             if self._certified and user is not None and user not in self._certified:
                 known = ", ".join(self._certified)
@@ -222,7 +222,7 @@ class ClusterSecurity:
         if listener.protocol == "SSL":
             check_rules(configs.text("ssl.principal.mapping.rules") or "DEFAULT")
         if self._certified and listener is not self.link and not configs.is_set(_CLIENT_AUTH):
-            self.configs[configs.own_name(_CLIENT_AUTH)] = "required"
+            self.configs[configs.prefixed_name(_CLIENT_AUTH)] = "required"
         if any(map(configs.is_set, _KEYS)):
             return
         from minikafka.cluster.security.run_certificates import run_certificates
@@ -238,7 +238,7 @@ class ClusterSecurity:
                 "ssl.truststore.location": str(made.ca_file),
                 "ssl.truststore.type": "PEM",
             }
-        self.configs |= {configs.own_name(name): text for name, text in added.items()}
+        self.configs |= {configs.prefixed_name(name): text for name, text in added.items()}
 
     def _warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
         warnings = []

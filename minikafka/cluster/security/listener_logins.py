@@ -104,12 +104,16 @@ class LoginPlan:
             is_complete = for_brokers and module is not None
             module = module or LoginModule(module_name(mechanism), {})
             if mechanism == "PLAIN":
-                own = [module.own_login] if module.own_login and not module.passwords else []
+                own = (
+                    [module.username_and_password]
+                    if module.username_and_password and not module.passwords
+                    else []
+                )
                 module = _with_users(module, dict(own) if is_complete else self.users)
-            if mechanism in SCRAM_MECHANISMS and module.own_login is not None:
-                self.scram_users.setdefault(*module.own_login)
+            if mechanism in SCRAM_MECHANISMS and module.username_and_password is not None:
+                self.scram_users.setdefault(*module.username_and_password)
             if module.options:
-                self.configs[configs.own_name(_JAAS, mechanism)] = module.text
+                self.configs[configs.prefixed_name(_JAAS, mechanism)] = module.text
             modules[mechanism] = module
         if not modules:
             raise ConfigError(
@@ -138,14 +142,14 @@ class LoginPlan:
         ]
         if not mechanisms:
             raise self._no_users_error(configs, listener)
-        self.configs[configs.own_name(_ENABLED)] = ",".join(mechanisms)
+        self.configs[configs.prefixed_name(_ENABLED)] = ",".join(mechanisms)
         return mechanisms
 
     def _find_login_module(
         self, configs: ListenerConfigs, listener: str, mechanism: str
     ) -> LoginModule | None:
         """Return the module in the listener's config, or else in the JAAS file."""
-        name = configs.own_name(_JAAS, mechanism)
+        name = configs.prefixed_name(_JAAS, mechanism)
         if name in self._given:
             module = login_module(self._given[name], name)
             needed = module_name(mechanism)
@@ -186,7 +190,7 @@ class LoginPlan:
         if mechanism == _OAUTH and self._names_logins and not is_signed:
             raise ConfigError(
                 f"the listener {listener} would accept OAuth tokens without a signature, for any "
-                f"user: set {KEY_SET}, or allow them with {configs.own_name(_JAAS, _OAUTH)}="
+                f"user: set {KEY_SET}, or allow them with {configs.prefixed_name(_JAAS, _OAUTH)}="
                 f"{OAUTH_MODULE} required;"
             )
         has_scram = mechanism in SCRAM_MECHANISMS and self._can_create_scram_users(configs)
@@ -198,13 +202,13 @@ class LoginPlan:
     def _can_create_scram_users(self, configs: ListenerConfigs) -> bool:
         """Return True if a client can log in by another mechanism, and create users of SCRAM."""
         return any(
-            configs.own_name(_JAAS, mechanism) in self._given for mechanism in MECHANISMS
+            configs.prefixed_name(_JAAS, mechanism) in self._given for mechanism in MECHANISMS
         )
 
     def _no_users_error(
         self, configs: ListenerConfigs, listener: str, mechanism: str = "PLAIN"
     ) -> ConfigError:
-        name = configs.own_name(_JAAS, mechanism)
+        name = configs.prefixed_name(_JAAS, mechanism)
         fix = f"set {name}"
         if JAAS_FILE in self._given:
             fix = f"add {module_name(mechanism)} to a section {_SECTION} of {self._given[JAAS_FILE]}"

@@ -47,7 +47,7 @@ def refuse_unenforced(listener: ClientListener, given: Mapping[str, str]) -> Non
         ConfigError: a value is invalid, a name has the wrong case, or a config names a plugin.
     """
     configs = ListenerConfigs(listener.name, (given,))
-    prefix = configs.own_name("")
+    prefix = configs.prefixed_name("")
     for name, text in given.items():
         if name.lower().startswith(prefix):
             _check_listener_config(name, name.lower().removeprefix(prefix), text)
@@ -78,7 +78,7 @@ def _check_sasl(configs: ListenerConfigs, given: Mapping[str, str]) -> None:
     for mechanism in (candidate for candidate in MECHANISMS if candidate in enabled):
         handler = "sasl.server.callback.handler.class"
         # Kafka reads it only with the mechanism in its name.
-        if configs.own_text(handler, mechanism) or configs.text(handler) not in known:
+        if configs.prefixed_text(handler, mechanism) or configs.text(handler) not in known:
             _require_supported_value(
                 configs, handler, _HANDLERS.get(mechanism, (_SCRAM_HANDLER,)), mechanism
             )

@@ -102,7 +102,7 @@ class Snapshots:
         if newest is None:
             raise RuntimeError("no broker is running: start one before you take a snapshot")
         image = newest.broker.image
-        voters = newest.broker.quorum.machine.history.below(image.offset)
+        voters = newest.broker.quorum.machine.history.voters_before(image.offset)
         alive = [voter for voter in voters.ids if voter in nodes]
         if 2 * len(alive) <= len(voters):
             message = (

@@ -196,7 +196,7 @@ def _is_idle(broker: Broker) -> bool:
         return False
     if any(runner.loading or runner.waiting_count for runner in _coordinators(broker)):
         return False
-    if any(runner.coordinator.is_ending for runner in broker.transactions.all()):
+    if any(runner.coordinator.is_writing_markers for runner in broker.transactions.all()):
         return False
     for partition in broker.replicas:
         leader = partition.leader

@@ -41,22 +41,22 @@ class Topic:
     def hash(self) -> int:
         """A signed 64-bit number that changes if the topic changes in a way that affects groups."""
         if self._hash is None:
-            self._hash = _signed_hash(self._bytes())
+            self._hash = _signed_hash(self._hash_input())
         return self._hash
 
-    def _bytes(self) -> bytes:
+    def _hash_input(self) -> bytes:
         number = self.topic_id.int
         parts = [
             _MAGIC,
             (number >> 64).to_bytes(8, "little"),
             (number & 0xFFFF_FFFF_FFFF_FFFF).to_bytes(8, "little"),
-            _text(self.name),
+            _encode_hash_text(self.name),
             _INT.pack(self.partition_count),
         ]
         for partition, racks in enumerate(self.racks):
             parts.append(_INT.pack(partition))
             for rack in sorted(racks):
-                parts += [_INT.pack(len(rack)), _text(rack)]
+                parts += [_INT.pack(len(rack)), _encode_hash_text(rack)]
         return b"".join(parts)
 
 
@@ -103,7 +103,7 @@ def group_hash(topics: Topics, names: Iterable[str]) -> int:
     return _signed_hash(b"".join(_LONG.pack(topic.hash) for _, topic in existing))
 
 
-def _text(text: str) -> bytes:
+def _encode_hash_text(text: str) -> bytes:
     """Return a text as hash4j encodes it: in UTF-16 little-endian, followed by its length."""
     data = text.encode("utf-16-le", "surrogatepass")
     return data + _INT.pack(len(data) // 2)
@@ -122,7 +122,7 @@ Partitions: TypeAlias = Mapping[TopicId, tuple[int, ...]]
 NO_PARTITIONS: Partitions = {}
 
 
-def pairs_of(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
+def partition_pairs(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
     """Yield the topic id and the number of each partition."""
     for partitions in sets:
         for topic_id, numbers in partitions.items():
@@ -142,6 +142,6 @@ def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
     }
 
 
-def from_pairs(pairs: Iterable[tuple[TopicId, int]]) -> Partitions:
-    """Return the `Partitions` of topic ids and numbers; the inverse of `pairs_of`."""
+def partitions_from_pairs(pairs: Iterable[tuple[TopicId, int]]) -> Partitions:
+    """Return the `Partitions` of topic ids and numbers; the inverse of `partition_pairs`."""
     return partitions_of((topic_id, (number,)) for topic_id, number in pairs)

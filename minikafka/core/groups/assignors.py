@@ -16,7 +16,11 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId, java_hash
-from minikafka.core.groups.assignable_topics import Partitions, from_pairs, pairs_of
+from minikafka.core.groups.assignable_topics import (
+    Partitions,
+    partition_pairs,
+    partitions_from_pairs,
+)
 
 
 class MemberSpec(Struct, frozen=True):
@@ -48,7 +52,7 @@ class _Ranges:
         self._quota, self._extra = divmod(partition_count, member_count)
         self._next = 0
 
-    def take(self) -> tuple[int, ...]:
+    def next_range(self) -> tuple[int, ...]:
         """Return the range of the next member."""
         start = self._next
         self._next = start + self._quota + (1 if self._extra > 0 else 0)
@@ -64,7 +68,7 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
     topic.
     """
     order = sorted(
-        spec.members, key=lambda member_id: _rank(member_id, spec.members[member_id])
+        spec.members, key=lambda member_id: _member_sort_key(member_id, spec.members[member_id])
     )
     subscriber_counts = Counter(
         topic_id for member in spec.members.values() for topic_id in member.topic_ids
@@ -74,9 +78,9 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
         for topic_id, count in subscriber_counts.items()
     }
     return {
-        member_id: _nonempty(
+        member_id: _without_empty_topics(
             {
-                topic_id: ranges[topic_id].take()
+                topic_id: ranges[topic_id].next_range()
                 for topic_id in spec.members[member_id].topic_ids
             }
         )
@@ -84,13 +88,13 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
     }
 
 
-def _rank(member_id: str, member: MemberSpec) -> tuple[bool, bytes]:
+def _member_sort_key(member_id: str, member: MemberSpec) -> tuple[bool, bytes]:
     name = member_id if member.instance_id is None else member.instance_id
     # By UTF-16 code units, as Java compares.
     return member.instance_id is None, name.encode("utf-16-be", "surrogatepass")
 
 
-def _nonempty(partitions: Partitions) -> Partitions:
+def _without_empty_topics(partitions: Partitions) -> Partitions:
     return {topic_id: numbers for topic_id, numbers in partitions.items() if numbers}
 
 
@@ -98,16 +102,16 @@ _ROUNDS_MAX = 16
 """The limit of balancing rounds. If subscriptions overlap, a round about halves the imbalance."""
 
 
-def assign_mixed(spec: GroupSpec) -> dict[str, Partitions]:
+def assign_heterogeneous(spec: GroupSpec) -> dict[str, Partitions]:
     """Distribute partitions about evenly among members with different subscriptions."""
-    builder = _Sharing(spec)
-    builder.keep()
-    builder.hand_out()
+    builder = _HeterogeneousBuilder(spec)
+    builder.keep_current_partitions()
+    builder.assign_free_partitions()
     builder.balance()
     return builder.result()
 
 
-class _Sharing:
+class _HeterogeneousBuilder:
     """The assignment while it is computed. Members have numbers, in the order of the group."""
 
     def __init__(self, spec: GroupSpec) -> None:
@@ -122,47 +126,49 @@ class _Sharing:
             topic_id: [None] * spec.partition_counts[topic_id] for topic_id in self._subscribers
         }
         # Start with the topic that has the most partitions per subscriber.
-        self._topics = sorted(self._subscribers, key=self._rank)
+        self._topics = sorted(self._subscribers, key=self._topic_sort_key)
 
-    def _rank(self, topic_id: TopicId) -> tuple[float, int, TopicId]:
+    def _topic_sort_key(self, topic_id: TopicId) -> tuple[float, int, TopicId]:
         count = len(self._subscribers[topic_id])
         return -self._spec.partition_counts[topic_id] / count, count, topic_id
 
-    def keep(self) -> None:
+    def keep_current_partitions(self) -> None:
         """Keep the previous partitions of each member if it still subscribes to their topics."""
         for member, spec in enumerate(self._spec.members.values()):
             for topic_id, partitions in spec.assigned.items():
                 if topic_id in spec.topic_ids:
                     for partition in partitions:
-                        self._give(topic_id, partition, member)
+                        self._assign_partition(topic_id, partition, member)
 
-    def _give(self, topic_id: TopicId, partition: int, member: int) -> None:
+    def _assign_partition(self, topic_id: TopicId, partition: int, member: int) -> None:
         former = self._owners[topic_id][partition]
         if former is not None:
             self._sizes[former] -= 1
         self._owners[topic_id][partition] = member
         self._sizes[member] += 1
 
-    def _least(self, topic_id: TopicId) -> int:
+    def _least_loaded_member(self, topic_id: TopicId) -> int:
         return min(
             self._subscribers[topic_id], key=lambda member: (self._sizes[member], member)
         )
 
-    def hand_out(self) -> None:
+    def assign_free_partitions(self) -> None:
         """Assign free partitions to the members that have the fewest."""
         for topic_id in self._topics:
             for partition, owner in enumerate(self._owners[topic_id]):
                 if owner is None:
-                    self._give(topic_id, partition, self._least(topic_id))
+                    self._assign_partition(
+                        topic_id, partition, self._least_loaded_member(topic_id)
+                    )
 
     def balance(self) -> None:
         """Move partitions as long as this makes the assignment more even."""
         topics = [topic_id for topic_id in self._topics if len(self._subscribers[topic_id]) > 1]
         for _ in range(_ROUNDS_MAX):
-            if not sum(self._balance(topic_id) for topic_id in topics):
+            if not sum(self._balance_topic(topic_id) for topic_id in topics):
                 return
 
-    def _balance(self, topic_id: TopicId) -> int:
+    def _balance_topic(self, topic_id: TopicId) -> int:
         """Balance one topic among its subscribers, and return the number of moved partitions."""
         owned: dict[int, list[int]] = {}
         for partition, owner in enumerate(self._owners[topic_id]):
@@ -172,12 +178,12 @@ class _Sharing:
         while True:
             givers = [member for member, partitions in owned.items() if partitions]
             most = max(givers, key=lambda member: (self._sizes[member], member), default=None)
-            least = self._least(topic_id)
+            least = self._least_loaded_member(topic_id)
             # With a difference of one, a move would only reverse the imbalance.
             if most is None or self._sizes[most] - self._sizes[least] <= 1:
                 return moved
             partition = owned[most].pop()
-            self._give(topic_id, partition, least)
+            self._assign_partition(topic_id, partition, least)
             moved += 1
 
     def result(self) -> dict[str, Partitions]:
@@ -187,21 +193,21 @@ class _Sharing:
             for partition, owner in enumerate(owners):
                 assert owner is not None
                 pairs[owner].append((topic_id, partition))
-        return dict(zip(self._members, map(from_pairs, pairs), strict=True))
+        return dict(zip(self._members, map(partitions_from_pairs, pairs), strict=True))
 
 
 def assign_uniformly(spec: GroupSpec) -> dict[str, Partitions]:
     """Distribute all partitions. Members with equal subscriptions get about equally many."""
     if not spec.members:
         return {}
-    return _assign_same(spec) if spec.homogeneous else assign_mixed(spec)
+    return _assign_homogeneous(spec) if spec.homogeneous else assign_heterogeneous(spec)
 
 
-def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
+def _assign_homogeneous(spec: GroupSpec) -> dict[str, Partitions]:
     topic_ids = next(iter(spec.members.values())).topic_ids
     if not topic_ids:
         return {}
-    taken = set(pairs_of(*(member.assigned for member in spec.members.values())))
+    taken = set(partition_pairs(*(member.assigned for member in spec.members.values())))
     free = [
         (topic_id, number)
         for topic_id in topic_ids
@@ -215,7 +221,7 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
     for member_id, member in spec.members.items():
         member_quota = quota + (1 if extra > 0 else 0)
         extra -= 1
-        current = [pair for pair in pairs_of(member.assigned) if pair[0] in topic_ids]
+        current = [pair for pair in partition_pairs(member.assigned) if pair[0] in topic_ids]
         # Members keep as much as their quota allows, because a moving partition pauses.
         kept[member_id] = current[:member_quota]
         free += current[member_quota:]
@@ -223,14 +229,14 @@ def _assign_same(spec: GroupSpec) -> dict[str, Partitions]:
     unassigned = iter(free)
     for member_id, count in room.items():
         kept[member_id] += [pair for _, pair in zip(range(count), unassigned, strict=False)]
-    return {member_id: from_pairs(pairs) for member_id, pairs in kept.items()}
+    return {member_id: partitions_from_pairs(pairs) for member_id, pairs in kept.items()}
 
 
 _Partition = tuple[TopicId, int]
 _Owners = dict[_Partition, list[str]]
 
 
-def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitions]:
+def assign_share_partitions(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitions]:
     """Return the partitions that each member reads. Several members can read the same partition.
 
     First, each member gets one partition, chosen by the hash of its id. Then it keeps its previous
@@ -241,28 +247,33 @@ def assign_simply(spec: GroupSpec, assignable: Partitions) -> dict[str, Partitio
         assignable: the partitions that have share state.
     """
     candidates = {
-        member_id: _places(member.topic_ids, assignable)
+        member_id: _assignable_partitions(member.topic_ids, assignable)
         for member_id, member in spec.members.items()
     }
-    by_hash = _begin(candidates)
+    by_hash = _assign_by_member_hash(candidates)
     if spec.homogeneous:
-        owners = _deal_evenly(spec, candidates, by_hash)
+        owners = _assign_rest_homogeneous(spec, candidates, by_hash)
     else:
-        owners = _deal_unlike(spec, candidates, by_hash)
+        owners = _assign_rest_heterogeneous(spec, candidates, by_hash)
     by_member: dict[str, list[_Partition]] = {member_id: [] for member_id in spec.members}
     for partition, member_ids in owners.items():
         for member_id in dict.fromkeys(member_ids):
             by_member[member_id].append(partition)
-    return {member_id: from_pairs(partitions) for member_id, partitions in by_member.items()}
+    return {
+        member_id: partitions_from_pairs(partitions)
+        for member_id, partitions in by_member.items()
+    }
 
 
-def _places(topic_ids: Iterable[TopicId], assignable: Partitions) -> list[_Partition]:
+def _assignable_partitions(
+    topic_ids: Iterable[TopicId], assignable: Partitions
+) -> list[_Partition]:
     return [
         (topic_id, number) for topic_id in topic_ids for number in assignable.get(topic_id, ())
     ]
 
 
-def _begin(candidates: Mapping[str, Sequence[_Partition]]) -> _Owners:
+def _assign_by_member_hash(candidates: Mapping[str, Sequence[_Partition]]) -> _Owners:
     """Give each member one partition, chosen by the hash of its id."""
     by_hash: _Owners = {}
     for member_id, partitions in candidates.items():
@@ -273,7 +284,7 @@ def _begin(candidates: Mapping[str, Sequence[_Partition]]) -> _Owners:
     return by_hash
 
 
-def _deal_evenly(
+def _assign_rest_homogeneous(
     spec: GroupSpec, candidates: Mapping[str, Sequence[_Partition]], by_hash: _Owners
 ) -> _Owners:
     """Assign the remaining partitions to members with equal subscriptions."""
@@ -282,7 +293,7 @@ def _deal_evenly(
     owners = {partition: list(by_hash.get(partition, ())) for partition in partitions}
     counts = Counter(member_id for member_ids in by_hash.values() for member_id in member_ids)
     for member_id, member in spec.members.items():
-        for partition in pairs_of(member.assigned):
+        for partition in partition_pairs(member.assigned):
             if partition in owners and partition not in by_hash and counts[member_id] < share:
                 owners[partition].append(member_id)
                 counts[member_id] += 1
@@ -299,7 +310,7 @@ def _deal_evenly(
     return owners
 
 
-def _deal_unlike(
+def _assign_rest_heterogeneous(
     spec: GroupSpec, candidates: Mapping[str, Sequence[_Partition]], by_hash: _Owners
 ) -> _Owners:
     """Assign the remaining partitions to members with different subscriptions."""
@@ -309,7 +320,7 @@ def _deal_unlike(
     for member_id, member in spec.members.items():
         for topic_id in member.topic_ids:
             readers.setdefault(topic_id, []).append(member_id)
-        for partition in pairs_of(member.assigned):
+        for partition in partition_pairs(member.assigned):
             if partition in candidates[member_id] and partition not in by_hash:
                 kept.setdefault(partition, []).append(member_id)
     owners |= kept

@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, ZERO_ID, ProducerId, TopicId, TopicPartition
-from minikafka.core.groups.classic.rebalance import expect_heartbeat
+from minikafka.core.groups.classic.rebalance import schedule_heartbeat_timeout
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
 from minikafka.core.groups.records.group_records import (
     CommittedOffset,
@@ -57,14 +57,14 @@ class PendingOffsets:
         """Add an offset of a transaction."""
         self._last_position += 1
         offsets = self._producers.setdefault(record.producer_id, {})
-        offsets[_key(record.offset)] = _Pending(self._last_position, record.offset)
+        offsets[_offset_key(record.offset)] = _Pending(self._last_position, record.offset)
 
     def supersede(self, offset: OffsetCommitted) -> None:
         """Replace the pending offsets of a partition, because the log has a later committed one."""
         self._supersede(offset, self._last_position)
 
     def _supersede(self, offset: OffsetCommitted, position: int) -> None:
-        key = _key(offset)
+        key = _offset_key(offset)
         for offsets in self._producers.values():
             pending = offsets.get(key)
             if pending is not None and pending.position <= position:
@@ -73,9 +73,9 @@ class PendingOffsets:
     def delete(self, deleted: OffsetCommitted) -> None:
         """Remove the pending offsets of a partition: the log has a later deletion of its offset."""
         for offsets in self._producers.values():
-            offsets.pop(_key(deleted), None)
+            offsets.pop(_offset_key(deleted), None)
 
-    def end(self, record: TransactionEnded) -> Sequence[OffsetCommitted]:
+    def end_transaction(self, record: TransactionEnded) -> Sequence[OffsetCommitted]:
         """End a producer's transaction, and return the offsets that become valid."""
         ended = self._producers.pop(record.producer_id, {})
         if not record.committed:
@@ -100,7 +100,7 @@ class PendingOffsets:
         return {partition: None for name, partition in keys if name == group_id}.keys()
 
 
-def _key(offset: OffsetCommitted) -> tuple[str, TopicPartition]:
+def _offset_key(offset: OffsetCommitted) -> tuple[str, TopicPartition]:
     return offset.group_id, TopicPartition(offset.topic, offset.partition)
 
 
@@ -127,18 +127,18 @@ class OffsetTable:
             self._pending.add(record)
             return (record.group_id,)
         if isinstance(record, TransactionEnded):
-            committed = self._pending.end(record)
+            committed = self._pending.end_transaction(record)
             for offset in committed:
-                self._take(offset)
+                self._set_or_delete_offset(offset)
             return [offset.group_id for offset in committed]
-        self._take(record)
+        self._set_or_delete_offset(record)
         if record.value is None:
             self._pending.delete(record)
             return ()
         self._pending.supersede(record)
         return (record.group_id,)
 
-    def _take(self, record: OffsetCommitted) -> None:
+    def _set_or_delete_offset(self, record: OffsetCommitted) -> None:
         partition = TopicPartition(record.topic, record.partition)
         if record.value is not None:
             self._groups.setdefault(record.group_id, {})[partition] = record.value
@@ -149,7 +149,7 @@ class OffsetTable:
             if not offsets:
                 del self._groups[record.group_id]
 
-    def unstable(self, group_id: str) -> Collection[TopicPartition]:
+    def unstable_partitions(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset (KIP-447)."""
         return self._pending.of_group(group_id)
 
@@ -161,7 +161,7 @@ class OffsetTable:
             for partition, value in offsets.items()
         }
 
-    def of_topics(
+    def topic_tombstones(
         self, topics: Collection[str], topic_ids: Collection[TopicId]
     ) -> tuple[OffsetCommitted, ...]:
         """Return the records that delete all offsets of deleted topics, pending ones included.
@@ -189,7 +189,9 @@ class OffsetTable:
 
     def partitions(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions with an offset of a group, committed or in an open transaction."""
-        return dict.fromkeys((*self.of_group(group_id), *self.unstable(group_id))).keys()
+        return dict.fromkeys(
+            (*self.of_group(group_id), *self.unstable_partitions(group_id))
+        ).keys()
 
     def __iter__(self) -> Iterator[str]:
         return iter(tuple(self._groups))
@@ -222,11 +224,11 @@ def commit_offsets(
         NO_TIMESTAMP if command.retention_ms == -1 else now.timestamp_ms + command.retention_ms
     )
     for requested in command.offsets:
-        too_large = _units(requested.metadata) > table.limits.offset_metadata_max_bytes
+        too_large = _utf16_length(requested.metadata) > table.limits.offset_metadata_max_bytes
         error = ErrorCode.OFFSET_METADATA_TOO_LARGE if too_large else ErrorCode.NONE
         results.append(PartitionResult(requested.topic, requested.partition, error))
         if not too_large:
-            records.append(_record(command.group_id, requested, now, expire_ms))
+            records.append(_offset_commit_record(command.group_id, requested, now, expire_ms))
     producer = command.producer
     written: Iterable[GroupRecord] = records
     if producer is not None:
@@ -239,8 +241,8 @@ def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> 
     group = table.groups.get(command.group_id)
     consumers = table.consumers.get(command.group_id)
     if command.group_id in table.shares:
-        raise table.not_found(command.group_id, "consumer")
-    if _asks_for_nobody(command):
+        raise table.not_found_error(command.group_id, "consumer")
+    if _is_txn_commit_without_member(command):
         return
     streams = table.streams.get(command.group_id)
     if consumers is not None or streams is not None:
@@ -267,7 +269,7 @@ def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> 
             GroupState.STABLE,
             GroupState.PREPARING_REBALANCE,
         ):
-            expect_heartbeat(table, group, group.members[command.member_id], now)
+            schedule_heartbeat_timeout(table, group, group.members[command.member_id], now)
 
 
 def _check_member(
@@ -283,7 +285,7 @@ def _check_member(
         streams.check_commit(member_id, epoch, partitions, speaks_epochs=speaks)
 
 
-def _asks_for_nobody(command: CommitOffsets) -> bool:
+def _is_txn_commit_without_member(command: CommitOffsets) -> bool:
     """Return whether a producer commits without a member id, as before KIP-447."""
     return (
         command.producer is not None
@@ -293,12 +295,12 @@ def _asks_for_nobody(command: CommitOffsets) -> bool:
     )
 
 
-def _units(metadata: str | None) -> int:
+def _utf16_length(metadata: str | None) -> int:
     # Counted as in Java's String.length: UTF-16 code units, not bytes.
     return 0 if metadata is None else len(metadata.encode("utf-16-le")) // 2
 
 
-def _record(
+def _offset_commit_record(
     group_id: str, requested: OffsetToCommit, now: Moment, expire_ms: int
 ) -> OffsetCommitted:
     value = CommittedOffset(
@@ -366,7 +368,7 @@ def expired_offsets(
     """
     group_id = group.group_id
     committed = offsets.of_group(group_id)
-    unstable = offsets.unstable(group_id)
+    unstable = offsets.unstable_partitions(group_id)
     if not committed:
         return (), not unstable
     if not _may_expire(group):

@@ -38,10 +38,10 @@ def read_subscription(data: bytes) -> Subscription | None:
     """Return a ConsumerProtocolSubscription, or None if the bytes are invalid."""
     reader = RecordReader(data)
     try:
-        version = _version(reader)
-        topics = tuple(reader.string() for _ in range(_count(reader)))
+        version = _read_version(reader)
+        topics = tuple(reader.string() for _ in range(_read_array_length(reader)))
         reader.data()
-        owned = _topic_partitions(reader) if version >= 1 else ()
+        owned = _read_topic_partitions(reader) if version >= 1 else ()
         if version >= 2:
             reader.int32()
         rack = reader.nullable() if version >= 3 else None
@@ -56,8 +56,8 @@ def read_assignment(data: bytes) -> EmbeddedAssignment | None:
         return EmbeddedAssignment((), b"")
     reader = RecordReader(data)
     try:
-        _version(reader)
-        return EmbeddedAssignment(_topic_partitions(reader), reader.data())
+        _read_version(reader)
+        return EmbeddedAssignment(_read_topic_partitions(reader), reader.data())
     except _MALFORMED:
         return None
 
@@ -72,7 +72,7 @@ def assignment_bytes(version: int, topics: Iterable[tuple[str, tuple[int, ...]]]
     return b"".join([*parts, NULL_INT32])
 
 
-def _version(reader: RecordReader) -> int:
+def _read_version(reader: RecordReader) -> int:
     version = reader.int16()
     if version < 0:
         raise ValueError(f"version {version}")
@@ -80,16 +80,16 @@ def _version(reader: RecordReader) -> int:
     return min(version, _NEWEST)
 
 
-def _count(reader: RecordReader) -> int:
+def _read_array_length(reader: RecordReader) -> int:
     count = reader.int32()
     if count < 0:
         raise ValueError("null where an array must be")
     return count
 
 
-def _topic_partitions(reader: RecordReader) -> tuple[tuple[str, tuple[int, ...]], ...]:
+def _read_topic_partitions(reader: RecordReader) -> tuple[tuple[str, tuple[int, ...]], ...]:
     topics = []
-    for _ in range(_count(reader)):
+    for _ in range(_read_array_length(reader)):
         name = reader.string()
-        topics.append((name, tuple(reader.int32() for _ in range(_count(reader)))))
+        topics.append((name, tuple(reader.int32() for _ in range(_read_array_length(reader)))))
     return tuple(topics)

@@ -12,9 +12,9 @@ from typing import TypeVar
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_migration import (
-    classic_records,
-    classic_resumes,
+    downgrade_records,
     may_downgrade,
+    resume_downgraded_group,
 )
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.group_table import GroupTable, HeartbeatGroup
@@ -37,35 +37,37 @@ def fence_members(
     group_id = group.group_id
     converted = None
     if isinstance(group, ConsumerGroup) and may_downgrade(table, group, member_ids):
-        converted = classic_records(table, group, member_ids, now)
+        converted = downgrade_records(table, group, member_ids, now)
 
     def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
-            _expect_again(table, group_id, member_ids, then)
+            _restart_missing_sessions(table, group_id, member_ids, then)
         elif converted is not None:
-            classic_resumes(table, group_id, then)
+            resume_downgraded_group(table, group_id, then)
 
     if converted is not None:
         return Decision(converted, answer, on_commit, replays=True)
     for member_id in member_ids:
         for kind in ("session", "revocation", "member-join", "member-sync"):
             table.timers.cancel((kind, group_id, member_id))
-    return Decision(group.fencing(member_ids, table.topics), answer, on_commit, replays=True)
+    return Decision(
+        group.fencing_records(member_ids, table.topics), answer, on_commit, replays=True
+    )
 
 
-def _expect_again(
+def _restart_missing_sessions(
     table: GroupTable, group_id: str, member_ids: Sequence[str], now: Moment
 ) -> None:
-    group = table.modern(group_id)
+    group = table.modern_group(group_id)
     if group is None:
         return
     for member_id in member_ids:
         member = group.members.get(member_id)
         if member is not None and not table.timers.is_set(("session", group_id, member_id)):
-            expect_session(table, group, member, now)
+            schedule_session_timeout(table, group, member, now)
 
 
-def expect_session(
+def schedule_session_timeout(
     table: GroupTable, group: HeartbeatGroup, member: ModernMember, now: Moment
 ) -> None:
     """Restart the session timeout of a member, after which it is removed."""
@@ -76,7 +78,7 @@ def expect_session(
     schedule_fencing(table, "session", group.group_id, member.member_id, now.ms + timeout_ms)
 
 
-def expect_revocation(
+def update_rebalance_timeout(
     table: GroupTable, group_id: str, member: ModernMember, now: Moment
 ) -> None:
     """Start the rebalance timeout of a member that has to revoke; cancel that of any other."""
@@ -89,11 +91,11 @@ def expect_revocation(
         table.timers.cancel(("revocation", group_id, member.member_id))
 
 
-def resume(table: GroupTable, group: HeartbeatGroup, now: Moment) -> None:
+def schedule_member_timeouts(table: GroupTable, group: HeartbeatGroup, now: Moment) -> None:
     """Start the deadlines of all members of a group that was read from the log."""
     for member in group.members.values():
-        expect_session(table, group, member, now)
-        expect_revocation(table, group.group_id, member, now)
+        schedule_session_timeout(table, group, member, now)
+        update_rebalance_timeout(table, group.group_id, member, now)
 
 
 def schedule_fencing(
@@ -107,10 +109,10 @@ def schedule_fencing(
     """Remove a member at a deadline, unless it has another epoch by then."""
 
     def expire(then: Moment) -> Decision[None]:
-        group = table.modern(group_id)
+        group = table.modern_group(group_id)
         member = None if group is None else group.members.get(member_id)
         if group is None or member is None or epoch not in (None, member.epoch):
             return NOTHING
         return fence_members(table, group, (member_id,), then, None)
 
-    table.timers.schedule_until_taken((kind, group_id, member_id), deadline_ms, expire)
+    table.timers.schedule_until_committed((kind, group_id, member_id), deadline_ms, expire)

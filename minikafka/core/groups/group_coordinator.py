@@ -34,11 +34,14 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.core.groups import committed_offsets
 from minikafka.core.groups.assignable_topics import Topics
 from minikafka.core.groups.classic import membership, syncing
-from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_rebalance
+from minikafka.core.groups.classic.rebalance import (
+    prepare_rebalance,
+    schedule_heartbeat_timeout,
+)
 from minikafka.core.groups.committed_offsets import OffsetTable, committed_at_ms
 from minikafka.core.groups.consumer import classic_members
 from minikafka.core.groups.consumer.consumer_heartbeat import consumer_heartbeat
-from minikafka.core.groups.fencing import resume
+from minikafka.core.groups.fencing import schedule_member_timeouts
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
     CommitOffsets,
@@ -66,7 +69,7 @@ from minikafka.core.groups.records.group_records import (
 from minikafka.core.groups.records.share_group_records import ShareGroupRecord
 from minikafka.core.groups.records.streams_group_records import StreamsRecord
 from minikafka.core.groups.share.share_heartbeat import share_heartbeat
-from minikafka.core.groups.share.share_state import share_topics_removed
+from minikafka.core.groups.share.share_state import topic_removal_records
 from minikafka.core.groups.state.classic_group import (
     CONSUMER_PROTOCOL_TYPE,
     ClassicGroup,
@@ -96,14 +99,14 @@ _SESSIONS = ("heartbeat", "session")  # of classic members, and of all others
 
 
 def _is_empty(table: GroupTable, group_id: str) -> bool:
-    modern = table.modern(group_id)
+    modern = table.modern_group(group_id)
     if modern is not None:
         return not modern.members
     return table.groups[group_id].state is GroupState.EMPTY
 
 
 def _tombstones(table: GroupTable, group_id: str) -> tuple[GroupRecord, ...]:
-    modern = table.modern(group_id)
+    modern = table.modern_group(group_id)
     if modern is not None:
         return modern.tombstones()
     return (GroupMetadata(group_id, None),)
@@ -139,7 +142,7 @@ class GroupCoordinator:
             if isinstance(record, OffsetRecord):
                 for group_id in self._written.replay(record):
                     # A commit without a member id creates a group that only has offsets.
-                    if not self._table.is_known(group_id):
+                    if not self._table.has_group(group_id):
                         groups[group_id] = ClassicGroup(group_id, committed_at_ms(record))
             elif isinstance(record, ConsumerRecord):
                 self._replay_consumer(record)
@@ -152,7 +155,7 @@ class GroupCoordinator:
 
     def _replay_group(self, record: GroupMetadata) -> None:
         former = self._table.groups.get(record.group_id)
-        self._table.drop(record.group_id)
+        self._table.remove_classic_group(record.group_id)
         if record.value is not None:
             self._table.consumers.pop(record.group_id, None)
             self._table.groups[record.group_id] = ClassicGroup.load(
@@ -167,13 +170,13 @@ class GroupCoordinator:
             # No record deletes a group that only has offsets, so the new type replaces it.
             if classic.members or classic.protocol_type is not None:
                 raise BrokerBug(f"{record.group_id} is a group of both protocols")
-            self._table.drop(record.group_id)
+            self._table.remove_classic_group(record.group_id)
         replay_record(ConsumerGroup, self._table.consumers, record)
 
     def _replay_streams(self, record: StreamsRecord) -> None:
         if record.value is not None:
             # No record deletes a group that only has offsets, so the new type replaces it.
-            self._table.drop(record.group_id)
+            self._table.remove_classic_group(record.group_id)
         replay_record(StreamsGroup, self._table.streams, record)
 
     def commit(self, records: Iterable[GroupRecord]) -> None:
@@ -188,7 +191,7 @@ class GroupCoordinator:
             elif isinstance(record, StreamsRecord):
                 replay_record(StreamsGroup, self._committed_streams, record)
 
-    def loaded(self, now: Moment) -> None:
+    def on_loaded(self, now: Moment) -> None:
         """Start after the replay of the log. Each member gets a new session.
 
         A group with more than group.max.size members rebalances. Then the last members to join are
@@ -197,14 +200,14 @@ class GroupCoordinator:
         self._schedule_cleanup(now)
         for group in tuple(self._table.groups.values()):
             for member in group.members.values():
-                expect_heartbeat(self._table, group, member, now)
+                schedule_heartbeat_timeout(self._table, group, member, now)
             if len(group.members) > self._table.limits.group_max_size:
                 waiting = prepare_rebalance(self._table, group, now)
                 assert not waiting.records, "members have to join first"
         for modern in self._table.modern_groups():
-            resume(self._table, modern, now)
+            schedule_member_timeouts(self._table, modern, now)
 
-    def on_times(
+    def set_group_times(
         self, times: Mapping[str, GroupTimes], default: GroupTimes | None = None
     ) -> None:
         """Set the intervals of groups that have configs of their own, and those of all others."""
@@ -212,9 +215,9 @@ class GroupCoordinator:
         if default is not None:
             self._table.default_times = default
 
-    def on_topics(self, topics: Topics, changed: Iterable[str]) -> None:
+    def update_topics(self, topics: Topics, changed: Iterable[str]) -> None:
         """Set the current topics. Groups check the changed ones at the next heartbeat."""
-        self._table.see_topics(topics, changed)
+        self._table.update_topics(topics, changed)
 
     def unload(self, error: ErrorCode) -> None:
         """Stop. Waiting requests get `error`, and the clients look for the new coordinator."""
@@ -258,18 +261,20 @@ class GroupCoordinator:
         Args:
             is_gone: gets the group id and member id of each member, and of each pending one.
         """
-        self._table.timers.bring_forward(
+        self._table.timers.make_due_now(
             lambda key: key[0] in _SESSIONS and is_gone(key[1:]), now.ms
         )
 
-    def check_now(self, now: Moment) -> None:
+    def schedule_expiry_check_now(self, now: Moment) -> None:
         """Make the next `tick` delete expired offsets, even if the check is not due yet."""
-        self._table.timers.schedule(_CLEANUP, now.ms, self._cleanup)
+        self._table.timers.schedule(_CLEANUP, now.ms, self._expire_offsets_and_groups)
 
-    def skip(self, ms: int, connected: Container[TimerKey], *, first: bool) -> None:
+    def prepare_clock_skip(
+        self, ms: int, connected: Container[TimerKey], *, first: bool
+    ) -> None:
         """Prepare for a clock that is about to skip `ms`, in several steps.
 
-        The caller ends with `check_now`, so the periodic check needs no steps. Connected
+        The caller ends with `schedule_expiry_check_now`, so the periodic check needs no steps. Connected
         members keep their sessions, because their clients would have sent heartbeats. They had
         no time to take part in a rebalance that began since the first step, so its timeout does
         not pass either.
@@ -280,21 +285,21 @@ class GroupCoordinator:
             first: True for the first step.
         """
 
-        def is_spared(key: TimerKey) -> bool:
+        def should_postpone(key: TimerKey) -> bool:
             if key[0] in _SESSIONS:
                 return key[1:] in connected
             return key == _CLEANUP or (not first and key[0] in _REBALANCES)
 
         since = 0 if first else self._skipped
-        self._skipped = self._table.timers.postpone(ms, is_spared, since)
+        self._skipped = self._table.timers.postpone(ms, should_postpone, since)
 
     # --- members ---------------------------------------------------------------------------
 
     def join_group(
         self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
     ) -> Decision[None]:
-        """Handle JoinGroup; see `membership.join_group` and `classic_members.join_mixed`."""
-        return self._heard(command, now, self._join(command, answer, now))
+        """Handle JoinGroup; see `membership.join_group` and `classic_members.join_classic_member`."""
+        return self._report_command(command, now, self._join(command, answer, now))
 
     def _join(
         self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
@@ -305,7 +310,9 @@ class GroupCoordinator:
         if group is None:
             return membership.join_group(self._table, command, answer, now)
         if consumers is not None and consumers.members:
-            return classic_members.join_mixed(self._table, consumers, command, answer, now)
+            return classic_members.join_classic_member(
+                self._table, consumers, command, answer, now
+            )
         if group.members:
             answer.set(JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id))
             return NOTHING
@@ -321,33 +328,39 @@ class GroupCoordinator:
     def sync_group(
         self, command: SyncGroup, answer: Deferred[SyncAnswer], now: Moment
     ) -> Decision[None]:
-        """Handle SyncGroup; see `syncing.sync_group` and `classic_members.sync_mixed`."""
+        """Handle SyncGroup; see `syncing.sync_group` and `classic_members.sync_classic_member`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
-            decision = classic_members.sync_mixed(self._table, group, command, answer, now)
+            decision = classic_members.sync_classic_member(
+                self._table, group, command, answer, now
+            )
         else:
             decision = syncing.sync_group(self._table, command, answer, now)
-        return self._heard(command, now, decision)
+        return self._report_command(command, now, decision)
 
     def heartbeat(self, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
-        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members.heartbeat_mixed`."""
+        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members.heartbeat_classic_member`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
-            decision = classic_members.heartbeat_mixed(self._table, group, command, now)
+            decision = classic_members.heartbeat_classic_member(
+                self._table, group, command, now
+            )
         else:
             decision = syncing.heartbeat(self._table, command, now)
-        return self._heard(command, now, decision)
+        return self._report_command(command, now, decision)
 
     def leave_group(self, command: LeaveGroup, now: Moment) -> Decision[tuple[ErrorCode, ...]]:
-        """Remove members; see `membership.leave_group` and `classic_members.leave_mixed`."""
+        """Remove members; see `membership.leave_group` and `classic_members.leave_consumer_group`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
-            decision = classic_members.leave_mixed(self._table, group, command, now)
+            decision = classic_members.leave_consumer_group(self._table, group, command, now)
         else:
             decision = membership.leave_group(self._table, command, now)
-        return self._heard(command, now, decision)
+        return self._report_command(command, now, decision)
 
-    def _heard(self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
+    def _report_command(
+        self, command: MemberCommand, now: Moment, decision: Decision[T]
+    ) -> Decision[T]:
         """Report an accepted command to the observer, and pass its decision through."""
         if self.on_command is not None:
             self.on_command(command, now)
@@ -357,7 +370,7 @@ class GroupCoordinator:
         self, command: ConsumerHeartbeat, now: Moment
     ) -> Decision[ConsumerHeartbeatAnswer]:
         """Handle ConsumerGroupHeartbeat; see `consumer_heartbeat`."""
-        return self._heard(command, now, consumer_heartbeat(self._table, command, now))
+        return self._report_command(command, now, consumer_heartbeat(self._table, command, now))
 
     def share_heartbeat(
         self, command: ShareHeartbeat, now: Moment
@@ -372,7 +385,7 @@ class GroupCoordinator:
         # Most clusters have no streams groups.
         from minikafka.core.groups.streams.streams_heartbeat import streams_heartbeat
 
-        return self._heard(command, now, streams_heartbeat(self._table, command, now))
+        return self._report_command(command, now, streams_heartbeat(self._table, command, now))
 
     # --- offsets ---------------------------------------------------------------------------
 
@@ -380,18 +393,18 @@ class GroupCoordinator:
         self, command: CommitOffsets, now: Moment
     ) -> Decision[tuple[PartitionResult, ...]]:
         """Store the offsets of a group; see `committed_offsets.commit_offsets`."""
-        return self._heard(
+        return self._report_command(
             command, now, committed_offsets.commit_offsets(self._table, command, now)
         )
 
-    def committed(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
+    def committed_offsets_of(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
         """Return the committed offsets of a group. An unknown group has none."""
         return self._committed.of_group(group_id)
 
-    def unstable(self, group_id: str) -> Collection[TopicPartition]:
+    def unstable_partitions(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset (KIP-447)."""
         # Uncommitted records count too: a new owner must wait for any offset that may change.
-        return self._written.unstable(group_id)
+        return self._written.unstable_partitions(group_id)
 
     def check_fetch(self, group_id: str, member_id: str | None, member_epoch: int) -> None:
         """Check the epoch of a member that fetches offsets; see `ModernGroup.check_fetch`."""
@@ -408,12 +421,12 @@ class GroupCoordinator:
             self._table, self._written, group_id, partitions
         )
 
-    def topics_removed(
+    def on_topics_removed(
         self, topics: Sequence[str], topic_ids: Sequence[TopicId] = ()
     ) -> Decision[None]:
         """Delete the offsets and the share state of deleted topics."""
-        records: tuple[GroupRecord, ...] = self._written.of_topics(topics, topic_ids)
-        shares = share_topics_removed(self._table.shares.values(), topic_ids)
+        records: tuple[GroupRecord, ...] = self._written.topic_tombstones(topics, topic_ids)
+        shares = topic_removal_records(self._table.shares.values(), topic_ids)
         return Decision((*records, *shares), None)
 
     # --- groups ----------------------------------------------------------------------------
@@ -425,7 +438,7 @@ class GroupCoordinator:
         results: list[tuple[str, ErrorCode]] = []
         records: list[GroupRecord] = []
         for group_id in dict.fromkeys(group_ids):
-            if not self._table.is_known(group_id):
+            if not self._table.has_group(group_id):
                 error = ErrorCode.GROUP_ID_NOT_FOUND
             elif not _is_empty(self._table, group_id):
                 error = ErrorCode.NON_EMPTY_GROUP
@@ -439,7 +452,7 @@ class GroupCoordinator:
     def list_groups(self) -> tuple[ListedGroup, ...]:
         """Return every group."""
         return (
-            *(group.listed() for group in self._table.groups.values()),
+            *(group.to_listed_group() for group in self._table.groups.values()),
             *(
                 ListedGroup(group_id, CONSUMER_PROTOCOL_TYPE, group.state_name, "consumer")
                 for group_id, group in self._committed_consumers.items()
@@ -459,8 +472,8 @@ class GroupCoordinator:
         """Return a classic group for DescribeGroups; raises KafkaError GROUP_ID_NOT_FOUND."""
         group = self._table.groups.get(group_id)
         if group is None:
-            raise self._table.not_found(group_id, "classic")
-        return group.described()
+            raise self._table.not_found_error(group_id, "classic")
+        return group.describe()
 
     def describe_consumer_group(self, group_id: str) -> tuple[ConsumerGroup, str]:
         """Return the committed state of a consumer group, and the name of its assignor.
@@ -470,7 +483,7 @@ class GroupCoordinator:
         """
         group = self._committed_consumers.get(group_id)
         if group is None:
-            raise self._table.not_found(group_id, "consumer")
+            raise self._table.not_found_error(group_id, "consumer")
         return group, group.preferred_assignor() or self._table.limits.consumer.assignors[0]
 
     def describe_share_group(self, group_id: str) -> tuple[ShareGroup, str]:
@@ -481,7 +494,7 @@ class GroupCoordinator:
         """
         group = self._committed_shares.get(group_id)
         if group is None:
-            raise self._table.not_found(group_id, "share")
+            raise self._table.not_found_error(group_id, "share")
         return group, "simple"
 
     def describe_streams_group(self, group_id: str) -> tuple[StreamsGroup, StreamsGroup]:
@@ -494,7 +507,7 @@ class GroupCoordinator:
         """
         group = self._committed_streams.get(group_id)
         if group is None:
-            raise self._table.not_found(group_id, "streams")
+            raise self._table.not_found_error(group_id, "streams")
         return group, self._table.streams.get(group_id, group)
 
     def groups(self) -> tuple[ClassicGroup, ...]:
@@ -517,9 +530,9 @@ class GroupCoordinator:
 
     def _schedule_cleanup(self, now: Moment) -> None:
         deadline_ms = now.ms + self._table.limits.offsets_retention_check_interval_ms
-        self._table.timers.schedule(_CLEANUP, deadline_ms, self._cleanup)
+        self._table.timers.schedule(_CLEANUP, deadline_ms, self._expire_offsets_and_groups)
 
-    def _cleanup(self, now: Moment) -> Decision[None]:
+    def _expire_offsets_and_groups(self, now: Moment) -> Decision[None]:
         """Delete expired offsets, and groups that have neither members nor offsets."""
         self._schedule_cleanup(now)
         table = self._table

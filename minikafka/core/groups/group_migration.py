@@ -17,12 +17,15 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
-    from_pairs,
     group_hash,
-    pairs_of,
+    partition_pairs,
+    partitions_from_pairs,
     partitions_of,
 )
-from minikafka.core.groups.classic.rebalance import expect_heartbeat, prepare_rebalance
+from minikafka.core.groups.classic.rebalance import (
+    prepare_rebalance,
+    schedule_heartbeat_timeout,
+)
 from minikafka.core.groups.embedded_protocol import (
     assignment_bytes,
     read_assignment,
@@ -65,14 +68,15 @@ def upgrade(
     """
     limits = table.limits.consumer
     if not limits.upgrades:
-        raise _stays(classic, "online upgrade is disabled.")
+        raise _upgrade_error(classic, "online upgrade is disabled.")
     if classic.protocol_type != CONSUMER_PROTOCOL_TYPE:
-        raise _stays(classic, "the group does not use the consumer embedded protocol.")
+        raise _upgrade_error(classic, "the group does not use the consumer embedded protocol.")
     if len(classic.members) > limits.max_size:
-        raise _stays(classic, "the group size exceeds the consumer group maximum size.")
+        raise _upgrade_error(classic, "the group size exceeds the consumer group maximum size.")
     taken: set[tuple[TopicId, int]] = set()
     members = [
-        _member(classic, member, table.topics, taken) for member in classic.members.values()
+        _to_consumer_member(classic, member, table.topics, taken)
+        for member in classic.members.values()
     ]
     group_id = classic.group_id
     epoch = classic.generation_id
@@ -96,14 +100,14 @@ def upgrade(
     return group
 
 
-def _stays(classic: ClassicGroup, reason: str) -> KafkaError:
+def _upgrade_error(classic: ClassicGroup, reason: str) -> KafkaError:
     return KafkaError(
         ErrorCode.GROUP_ID_NOT_FOUND,
         f"Cannot upgrade classic group {classic.group_id} to consumer group because {reason}",
     )
 
 
-def _member(
+def _to_consumer_member(
     classic: ClassicGroup,
     member: ClassicGroupMember,
     topics: Topics,
@@ -114,10 +118,10 @@ def _member(
     subscription = read_subscription(member.metadata(name))
     assignment = read_assignment(member.assignment)
     if subscription is None or assignment is None:
-        raise _stays(classic, "the embedded consumer protocol is malformed.")
+        raise _upgrade_error(classic, "the embedded consumer protocol is malformed.")
     # A server-side assignor could not maintain a custom assignor's data.
     if assignment.user_data:
-        raise _stays(
+        raise _upgrade_error(
             classic,
             "an unsupported custom assignor is in use. Please refer to the documentation or "
             "switch to a default assignor before re-attempting the upgrade.",
@@ -134,7 +138,9 @@ def _member(
         client_id=member.client_id,
         client_host=member.client_host,
         topic_names=tuple(sorted(set(subscription.topics))),
-        assigned=_once(by_topic_id(assignment.partitions, topics), taken),
+        assigned=_drop_duplicate_partitions(
+            partitions_by_topic_id(assignment.partitions, topics), taken
+        ),
         classic=ClassicMemberMetadata(
             member.session_timeout_ms,
             tuple((protocol.name, protocol.metadata) for protocol in member.protocols),
@@ -142,7 +148,9 @@ def _member(
     )
 
 
-def by_topic_id(pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics) -> Partitions:
+def partitions_by_topic_id(
+    pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics
+) -> Partitions:
     """Return partitions that are given by topic names, without unknown topics."""
     return partitions_of(
         (topics.by_name[name].topic_id, numbers)
@@ -151,14 +159,16 @@ def by_topic_id(pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics) ->
     )
 
 
-def _once(partitions: Partitions, taken: set[tuple[TopicId, int]]) -> Partitions:
+def _drop_duplicate_partitions(
+    partitions: Partitions, taken: set[tuple[TopicId, int]]
+) -> Partitions:
     """Remove partitions that another member has, because a client-side assignor can repeat them.
 
     DIVERGENCE(server-errors): Kafka fails on it.
     """
-    unowned = [pair for pair in pairs_of(partitions) if pair not in taken]
+    unowned = [pair for pair in partition_pairs(partitions) if pair not in taken]
     taken.update(unowned)
-    return from_pairs(unowned)
+    return partitions_from_pairs(unowned)
 
 
 # --- to a classic group ------------------------------------------------------------------
@@ -185,7 +195,7 @@ def may_downgrade(
     )
 
 
-def classic_records(
+def downgrade_records(
     table: GroupTable,
     group: ConsumerGroup,
     leaving: Collection[str],
@@ -214,18 +224,18 @@ def classic_records(
     classic = ClassicGroup(group.group_id, now.timestamp_ms)
     classic.generation_id = group.epoch
     for member in members.values():
-        classic.add(_classic_member(member), None)
+        classic.add(_to_classic_member(member), None)
     classic.protocol_name = classic.select_protocol()
     assignments = {
-        member.member_id: _assignment(
+        member.member_id: _encode_assignment(
             member, classic.protocol_name, targets.get(member.member_id, NO_PARTITIONS), table
         )
         for member in classic.members.values()
     }
-    return (*group.tombstones(renamed), classic.record(assignments))
+    return (*group.tombstones(renamed), classic.metadata_record(assignments))
 
 
-def _classic_member(member: ConsumerMember) -> ClassicGroupMember:
+def _to_classic_member(member: ConsumerMember) -> ClassicGroupMember:
     assert member.classic is not None
     return ClassicGroupMember(
         member.member_id,
@@ -239,15 +249,17 @@ def _classic_member(member: ConsumerMember) -> ClassicGroupMember:
     )
 
 
-def _assignment(
+def _encode_assignment(
     member: ClassicGroupMember, protocol: str, target: Partitions, table: GroupTable
 ) -> bytes:
     subscription = read_subscription(member.metadata(protocol))
     version = 0 if subscription is None else subscription.version
-    return assignment_bytes(version, with_names(target, table.topics).items())
+    return assignment_bytes(version, partitions_by_topic_name(target, table.topics).items())
 
 
-def with_names(partitions: Partitions, topics: Topics) -> Mapping[str, tuple[int, ...]]:
+def partitions_by_topic_name(
+    partitions: Partitions, topics: Topics
+) -> Mapping[str, tuple[int, ...]]:
     """Return partitions by topic name, without deleted topics."""
     return {
         topics.by_id[topic_id].name: numbers
@@ -256,7 +268,7 @@ def with_names(partitions: Partitions, topics: Topics) -> Mapping[str, tuple[int
     }
 
 
-def classic_resumes(
+def resume_downgraded_group(
     table: GroupTable, group_id: str, now: Moment, *, rebalances: bool = True
 ) -> None:
     """Start the deadlines of a converted group, and a rebalance if it needs one."""
@@ -264,7 +276,7 @@ def classic_resumes(
     if classic is None:
         return
     for member in classic.members.values():
-        expect_heartbeat(table, classic, member, now)
+        schedule_heartbeat_timeout(table, classic, member, now)
     if rebalances and classic.members:
         waiting = prepare_rebalance(table, classic, now)
         assert not waiting.records, "members have to join first"

@@ -82,13 +82,13 @@ class Program:
             following = self._moves.get(move)
             if following is None:
                 following = self.advance(threads, text, position)[0]
-                self._remember(move, following)
+                self._cache_transition(move, following)
             if not following:
                 return False
             threads = following
         return self.advance(threads, text, len(text))[1]
 
-    def _remember(self, move: tuple[_Threads, str, str], following: _Threads) -> None:
+    def _cache_transition(self, move: tuple[_Threads, str, str], following: _Threads) -> None:
         self._kept += len(following) + 1
         if self._kept > _KEPT_MAX:
             self._moves, self._kept = {}, len(following)
@@ -97,11 +97,13 @@ class Program:
     def advance(self, threads: _Threads, text: str, position: int) -> tuple[_Threads, bool]:
         """Return the steps after the character at a position, and whether a match ends before it."""
         bit = 1 << min(ord(text[position]), _SIZE) if position < len(text) else 0
-        steps = [self._steps[number] for number in self._reached(threads, text, position)]
+        steps = [
+            self._steps[number] for number in self._epsilon_closure(threads, text, position)
+        ]
         following = {step.to[0] for step in steps if step.mask & bit}
         return tuple(sorted(following)), any(not step.reads for step in steps)
 
-    def _reached(self, begin: Iterable[int], text: str, position: int) -> list[int]:
+    def _epsilon_closure(self, begin: Iterable[int], text: str, position: int) -> list[int]:
         """Return the steps that read a character or end, and are reached without reading."""
         seen = bytearray(len(self._steps))
         waiting = list(begin)
@@ -129,11 +131,11 @@ def mask_of(low: int, high: int | None = None) -> int:
     return ((1 << (last + 1)) - (1 << low)) if low <= last else 0
 
 
-def _of(text: Iterable[str]) -> int:
+def _mask_of_chars(text: Iterable[str]) -> int:
     return sum(1 << ord(char) for char in dict.fromkeys(text))
 
 
-def folded(mask: int) -> int:
+def fold_case(mask: int) -> int:
     """Return the bits, and those of the same letters in the other case."""
     return mask | (mask & _UPPER) << 32 | (mask & _LOWER) >> 32
 
@@ -142,22 +144,24 @@ _DIGIT = mask_of(48, 57)
 _UPPER = mask_of(65, 90)
 _LOWER = mask_of(97, 122)
 _ALPHA = _UPPER | _LOWER
-_WORD = _ALPHA | _DIGIT | _of("_")
-PERL: Mapping[str, int] = MappingProxyType({"d": _DIGIT, "s": _of("\t\n\f\r "), "w": _WORD})
+_WORD = _ALPHA | _DIGIT | _mask_of_chars("_")
+PERL: Mapping[str, int] = MappingProxyType(
+    {"d": _DIGIT, "s": _mask_of_chars("\t\n\f\r "), "w": _WORD}
+)
 """The classes of a backslash and a letter. The upper-case letter is the complement."""
 POSIX: Mapping[str, int] = MappingProxyType(
     {
         "alnum": _ALPHA | _DIGIT,
         "alpha": _ALPHA,
         "ascii": ALL,
-        "blank": _of("\t "),
+        "blank": _mask_of_chars("\t "),
         "cntrl": mask_of(0, 31) | mask_of(127),
         "digit": _DIGIT,
         "graph": mask_of(33, 126),
         "lower": _LOWER,
         "print": mask_of(32, 126),
         "punct": mask_of(33, 126) & ~(_ALPHA | _DIGIT),
-        "space": _of("\t\n\v\f\r "),
+        "space": _mask_of_chars("\t\n\v\f\r "),
         "upper": _UPPER,
         "word": _WORD,
         "xdigit": _DIGIT | mask_of(65, 70) | mask_of(97, 102),
@@ -194,7 +198,9 @@ def unicode_class(name: str) -> int | None:
         return ALL
     if name[:1] in _CATEGORIES and name[1:] in ("", *_CATEGORIES[name[0]]):
         chars = (chr(code) for code in range(_SIZE))
-        return _of(char for char in chars if unicodedata.category(char).startswith(name))
+        return _mask_of_chars(
+            char for char in chars if unicodedata.category(char).startswith(name)
+        )
     if name not in _SCRIPTS:
         return None
     if name == "Latin":
@@ -216,25 +222,25 @@ class CharacterReader:
 
     # --- the text --------------------------------------------------------------------------
 
-    def more(self) -> bool:
+    def has_more(self) -> bool:
         """Return whether the end is not reached."""
         return self._at < len(self._text)
 
-    def _next(self) -> str:
+    def _peek(self) -> str:
         return self._text[self._at : self._at + 1]
 
-    def _take(self) -> str:
-        char = self._next()
+    def _read_char(self) -> str:
+        char = self._peek()
         self._at += 1
         return char
 
-    def _skip(self, text: str) -> bool:
+    def _skip_prefix(self, text: str) -> bool:
         if not self._text.startswith(text, self._at):
             return False
         self._at += len(text)
         return True
 
-    def _until(self, end: str) -> str | None:
+    def _read_until(self, end: str) -> str | None:
         """Read to the next `end`, and return the text before it; None if there is no `end`."""
         position = self._text.find(end, self._at)
         if position < 0:
@@ -243,20 +249,20 @@ class CharacterReader:
         self._at = position + len(end)
         return text
 
-    def _escaped_class(self) -> int | None:
+    def _read_escaped_class(self) -> int | None:
         """Read a class after a backslash, or return None if it is another escape."""
-        char = self._next()
+        char = self._peek()
         if char and char in "dswDSW":
             self._at += 1
             mask = PERL[char.lower()]
             return mask if char.islower() else ALL & ~mask
         if char and char in "pP":
             self._at += 1
-            return self._unicode_class(negated=char == "P")
+            return self._read_unicode_class(negated=char == "P")
         return None
 
-    def _unicode_class(self, *, negated: bool) -> int:
-        name = self._until("}") if self._skip("{") else self._take()
+    def _read_unicode_class(self, *, negated: bool) -> int:
+        name = self._read_until("}") if self._skip_prefix("{") else self._read_char()
         if name is None:
             raise RegexError(INVALID_RANGE)
         if name.startswith("^"):
@@ -267,19 +273,19 @@ class CharacterReader:
             raise RegexError(INVALID_RANGE)
         return ALL & ~mask if negated else mask
 
-    def _escaped_code(self) -> int:
+    def _read_escaped_char(self) -> int:
         """Read an escaped character, and return its code."""
-        if not self.more():
+        if not self.has_more():
             raise RegexError("trailing backslash at end of expression")
-        char = self._take()
+        char = self._read_char()
         octal = tuple("01234567")
-        if char in octal and (char == "0" or self._next() in octal):
+        if char in octal and (char == "0" or self._peek() in octal):
             digits = char
-            while len(digits) < 3 and self._next() in octal:
-                digits += self._take()
+            while len(digits) < 3 and self._peek() in octal:
+                digits += self._read_char()
             return int(digits, 8)
         if char == "x":
-            return self._hexadecimal()
+            return self._read_hex_escape()
         known = {"a": 7, "f": 12, "n": 10, "r": 13, "t": 9, "v": 11}
         if char in known:
             return known[char]
@@ -287,9 +293,9 @@ class CharacterReader:
             return ord(char)
         raise RegexError(INVALID_ESCAPE)
 
-    def _hexadecimal(self) -> int:
-        if self._skip("{"):
-            digits = self._until("}") or ""
+    def _read_hex_escape(self) -> int:
+        if self._skip_prefix("{"):
+            digits = self._read_until("}") or ""
         else:
             digits = self._text[self._at : self._at + 2]
             self._at += 2
@@ -304,49 +310,49 @@ class CharacterReader:
 
     # --- classes ---------------------------------------------------------------------------
 
-    def _class(self, *, folds: bool) -> int:
+    def _read_char_class(self, *, folds: bool) -> int:
         """Read a class after its opening bracket. If `folds`, it ignores case."""
-        negated = self._skip("^")
+        negated = self._skip_prefix("^")
         mask = 0
         first = True
-        while first or self._next() != "]":
+        while first or self._peek() != "]":
             first = False
-            if not self.more():
+            if not self.has_more():
                 raise RegexError("missing closing ]")
-            mask |= self._class_item()
+            mask |= self._read_class_item()
         self._at += 1
         if folds:
-            mask = folded(mask)
+            mask = fold_case(mask)
         return ALL & ~mask if negated else mask
 
-    def _class_item(self) -> int:
+    def _read_class_item(self) -> int:
         begin = self._at
-        if begin < self._last_posix_end and self._skip("[:"):
-            name = self._until(":]")
+        if begin < self._last_posix_end and self._skip_prefix("[:"):
+            name = self._read_until(":]")
             if name is not None:
                 mask = POSIX.get(name.removeprefix("^"))
                 if mask is None:
                     raise RegexError(INVALID_RANGE)
                 return ALL & ~mask if name.startswith("^") else mask
             self._at = begin
-        if self._skip("\\"):
-            known = self._escaped_class()
+        if self._skip_prefix("\\"):
+            known = self._read_escaped_class()
             if known is not None:
                 return known
             self._at = begin
-        low = self._class_code()
+        low = self._read_class_char()
         high = low
-        if self._next() == "-" and self._text[self._at + 1 : self._at + 2] not in ("", "]"):
+        if self._peek() == "-" and self._text[self._at + 1 : self._at + 2] not in ("", "]"):
             self._at += 1
-            high = self._class_code()
+            high = self._read_class_char()
             if high < low:
                 raise RegexError(INVALID_RANGE)
         return mask_of(low, high)
 
-    def _class_code(self) -> int:
-        if not self.more():
+    def _read_class_char(self) -> int:
+        if not self.has_more():
             raise RegexError("missing closing ]")
-        return self._escaped_code() if self._skip("\\") else ord(self._take())
+        return self._read_escaped_char() if self._skip_prefix("\\") else ord(self._read_char())
 
 
 INVALID_PERL = "invalid or unsupported Perl syntax"
@@ -369,7 +375,7 @@ Part: TypeAlias = Callable[[int], int]
 """Adds the steps of a part of an expression before a given step, and returns the first one."""
 
 
-def _too_large(limit: int, things: str) -> RegexError:
+def _too_large_error(limit: int, things: str) -> RegexError:
     return RegexError(f"expression too large: the limit is {limit:,} {things}")
 
 
@@ -385,63 +391,63 @@ class ProgramBuilder:
     def program(self, part: Part) -> Program:
         """Return the program of a whole expression; raises RegexError if it exceeds a limit."""
         self._steps = []
-        start = part(self._lay(Step()))
+        start = part(self._add_step(Step()))
         return Program(self._steps, start)
 
-    def _lay(self, step: Step, branches: int = 0) -> int:
+    def _add_step(self, step: Step, branches: int = 0) -> int:
         self._branches += branches
         if self._branches > _BRANCHES_MAX:
-            raise _too_large(_BRANCHES_MAX, "alternatives and repetitions")
+            raise _too_large_error(_BRANCHES_MAX, "alternatives and repetitions")
         if len(self._steps) > _LENGTH_MAX:
-            raise _too_large(_LENGTH_MAX, "characters after the expansion of repetitions")
+            raise _too_large_error(_LENGTH_MAX, "characters after the expansion of repetitions")
         self._steps.append(step)
         return len(self._steps) - 1
 
     def char(self, mask: int) -> Part:
         """Return a part that reads one of some characters."""
-        return lambda to: self._lay(Step(reads=True, mask=mask, to=(to,)))
+        return lambda to: self._add_step(Step(reads=True, mask=mask, to=(to,)))
 
-    def check(self, check: Assertion) -> Part:
+    def assertion(self, check: Assertion) -> Part:
         """Return a part that matches without reading, if an assertion holds."""
-        return lambda to: self._lay(Step(check=check, to=(to,)))
+        return lambda to: self._add_step(Step(check=check, to=(to,)))
 
     def sequence(self, parts: list[Part]) -> Part:
         """Return a part that matches one part after the other."""
 
-        def begin(to: int) -> int:
+        def emit_steps(to: int) -> int:
             for part in reversed(parts):
                 to = self._expand(part, to)
             return to
 
-        return begin
+        return emit_steps
 
-    def either(self, parts: list[Part]) -> Part:
+    def alternation(self, parts: list[Part]) -> Part:
         """Return a part that matches if one of the parts does."""
         if len(parts) == 1:
             return parts[0]
-        return lambda to: self._lay(Step(to=tuple(part(to) for part in parts)), len(parts))
+        return lambda to: self._add_step(Step(to=tuple(part(to) for part in parts)), len(parts))
 
     def repeat(self, part: Part, low: int, high: int | None) -> Part:
         """Return a part that matches `low` to `high` times; None is no limit."""
 
-        def begin(to: int) -> int:
+        def emit_steps(to: int) -> int:
             first = to
             if high is None:
                 loop = Step()
-                first = self._lay(loop, 1)
+                first = self._add_step(loop, 1)
                 loop.to = (self._expand(part, first), to)
             for _ in range(0 if high is None else high - low):
-                first = self._lay(Step(to=(self._expand(part, first), to)), 1)
+                first = self._add_step(Step(to=(self._expand(part, first), to)), 1)
             for _ in range(low):
                 first = self._expand(part, first)
             return first
 
-        return begin
+        return emit_steps
 
     def _expand(self, part: Part, to: int) -> int:
         self._expanded += 1
         if self._expanded > _EXPANSION_MAX:
-            raise _too_large(_EXPANSION_MAX, "parts after the expansion of repetitions")
+            raise _too_large_error(_EXPANSION_MAX, "parts after the expansion of repetitions")
         if self._depth > 2 * _NEST_MAX:  # each group can have a repetition
             raise RegexError(TOO_DEEP)
         self._depth += 1
@@ -459,11 +465,11 @@ class _Flags(Struct, frozen=True):
 def compile_regex(regex: str) -> Program:
     """Return the program of an expression; raises RegexError if it is invalid."""
     if len(regex) > _LENGTH_MAX:
-        raise _too_large(_LENGTH_MAX, "characters")
+        raise _too_large_error(_LENGTH_MAX, "characters")
     builder = ProgramBuilder()
     parser = _Parser(regex, builder)
-    part = parser.alternatives(_Flags())
-    if parser.more():
+    part = parser.parse_alternatives(_Flags())
+    if parser.has_more():
         # An unmatched closing parenthesis. The message is re2j's.
         raise RegexError("regexp/syntax: internal error")
     return builder.program(part)
@@ -479,7 +485,7 @@ class _Parser(CharacterReader):
 
     # --- the grammar -----------------------------------------------------------------------
 
-    def alternatives(self, flags: _Flags) -> Part:
+    def parse_alternatives(self, flags: _Flags) -> Part:
         """Read to the end, or to the closing parenthesis."""
         self._depth += 1
         if self._depth > _NEST_MAX:
@@ -488,140 +494,142 @@ class _Parser(CharacterReader):
         self._flags = flags
         parts: list[Part] = []
         sequence: list[Part] = []
-        while self.more() and self._next() != ")":
-            if self._skip("|"):
+        while self.has_more() and self._peek() != ")":
+            if self._skip_prefix("|"):
                 parts.append(self._build.sequence(sequence))
                 sequence = []
             else:
-                self._item(sequence)
+                self._parse_repeated_atom(sequence)
         parts.append(self._build.sequence(sequence))
         self._flags = outer
         self._depth -= 1
-        return self._build.either(parts)
+        return self._build.alternation(parts)
 
-    def _item(self, sequence: list[Part]) -> None:
+    def _parse_repeated_atom(self, sequence: list[Part]) -> None:
         """Read an atom and its repetition."""
-        if self._skip(r"\Q"):
-            literal = self._until(r"\E")
+        if self._skip_prefix(r"\Q"):
+            literal = self._read_until(r"\E")
             if literal is None:
                 literal = self._text[self._at :]
                 self._at = len(self._text)
-            sequence += [self._char(mask_of(ord(char))) for char in literal]
+            sequence += [self._char_matcher(mask_of(ord(char))) for char in literal]
             if not literal:
                 return
         else:
             # In RE2, a brace without a valid count is an ordinary character that cannot repeat.
-            brace = self._next() == "{"
-            part = self._atom()
-            if brace and self._is_counts():
+            brace = self._peek() == "{"
+            part = self._parse_atom()
+            if brace and self._is_at_repetition():
                 raise RegexError(INVALID_NESTING)
             if part is not None:
                 sequence.append(part)
         if sequence:
-            self._repetitions(sequence)
+            self._parse_repetition(sequence)
 
-    def _repetitions(self, sequence: list[Part]) -> None:
-        bounds = self._bounds()
+    def _parse_repetition(self, sequence: list[Part]) -> None:
+        bounds = self._parse_repeat_bounds()
         if bounds is None:
             return
         low, high = bounds
-        self._skip("?")
+        self._skip_prefix("?")
         sequence[-1] = self._build.repeat(sequence[-1], low, high)
-        if self._is_counts():
+        if self._is_at_repetition():
             raise RegexError(INVALID_NESTING)
 
-    def _bounds(self) -> tuple[int, int | None] | None:
+    def _parse_repeat_bounds(self) -> tuple[int, int | None] | None:
         """Read the bounds of a repetition, or return None if there is none."""
         for char, low, high in (("*", 0, None), ("+", 1, None), ("?", 0, 1)):
-            if self._skip(char):
+            if self._skip_prefix(char):
                 return low, high
         begin = self._at
-        if self._skip("{"):
-            counts = self._counts()
+        if self._skip_prefix("{"):
+            counts = self._parse_repeat_counts()
             if counts is not None:
                 return counts
         self._at = begin
         return None
 
-    def _counts(self) -> tuple[int, int | None] | None:
-        low = self._number()
+    def _parse_repeat_counts(self) -> tuple[int, int | None] | None:
+        low = self._parse_number()
         high: int | None = low
-        if low is not None and self._skip(","):
-            high = None if self._next() == "}" else self._number()
-            if high is None and self._next() != "}":
+        if low is not None and self._skip_prefix(","):
+            high = None if self._peek() == "}" else self._parse_number()
+            if high is None and self._peek() != "}":
                 return None
-        if low is None or not self._skip("}"):
+        if low is None or not self._skip_prefix("}"):
             return None
         if low > _REPEAT_MAX or (high is not None and (high > _REPEAT_MAX or low > high)):
             raise RegexError(INVALID_REPEAT)
         return low, high
 
-    def _number(self) -> int | None:
+    def _parse_number(self) -> int | None:
         begin = self._at
-        while self._next() in tuple("0123456789"):
+        while self._peek() in tuple("0123456789"):
             self._at += 1
         digits = self._text[begin : self._at]
         if not digits or (len(digits) > 1 and digits[0] == "0"):
             return None
         return int(digits) if len(digits) < 6 else _REPEAT_MAX + 1
 
-    def _atom(self) -> Part | None:
+    def _parse_atom(self) -> Part | None:
         """Read an atom, or return None if it only sets flags."""
-        if self._next() in ("*", "+", "?") or (self._next() == "{" and self._is_counts()):
+        if self._peek() in ("*", "+", "?") or (
+            self._peek() == "{" and self._is_at_repetition()
+        ):
             raise RegexError("missing argument to repetition operator")
-        char = self._take()
+        char = self._read_char()
         if char == "(":
-            return self._group()
+            return self._parse_group()
         if char == "[":
-            return self._build.char(self._class(folds=self._flags.fold))
+            return self._build.char(self._read_char_class(folds=self._flags.fold))
         if char == ".":
             newline = 0 if self._flags.dot_newline else mask_of(10)
             return self._build.char(ALL & ~newline)
         if char == "^":
-            return self._build.check(_at_begin if self._flags.one_line else _at_line_begin)
+            return self._build.assertion(_at_begin if self._flags.one_line else _at_line_begin)
         if char == "$":
-            return self._build.check(_at_end if self._flags.one_line else _at_line_end)
-        return self._escaped() if char == "\\" else self._char(mask_of(ord(char)))
+            return self._build.assertion(_at_end if self._flags.one_line else _at_line_end)
+        return self._parse_escape() if char == "\\" else self._char_matcher(mask_of(ord(char)))
 
-    def _is_counts(self) -> bool:
+    def _is_at_repetition(self) -> bool:
         begin = self._at
-        bounds = self._bounds()
+        bounds = self._parse_repeat_bounds()
         self._at = begin
         return bounds is not None
 
-    def _char(self, mask: int) -> Part:
-        return self._build.char(folded(mask) if self._flags.fold else mask)
+    def _char_matcher(self, mask: int) -> Part:
+        return self._build.char(fold_case(mask) if self._flags.fold else mask)
 
-    def _group(self) -> Part | None:
+    def _parse_group(self) -> Part | None:
         flags = self._flags
-        if self._skip("?"):
-            if self._skip("P<") or self._skip("<"):
-                self._name()
+        if self._skip_prefix("?"):
+            if self._skip_prefix("P<") or self._skip_prefix("<"):
+                self._parse_capture_name()
             else:
-                group_flags = self._group_flags()
+                group_flags = self._parse_group_flags()
                 if group_flags is None:
                     return None
                 flags = group_flags
-        part = self.alternatives(flags)
-        if not self._skip(")"):
+        part = self.parse_alternatives(flags)
+        if not self._skip_prefix(")"):
             raise RegexError(MISSING_PAREN)
         return part
 
-    def _name(self) -> None:
-        name = self._until(">")
+    def _parse_capture_name(self) -> None:
+        name = self._read_until(">")
         if not name or not all(c == "_" or (c.isascii() and c.isalnum()) for c in name):
             raise RegexError("invalid named capture")
         if name in self._names:
             raise RegexError("duplicate capture group name")
         self._names[name] = None
 
-    def _group_flags(self) -> _Flags | None:
+    def _parse_group_flags(self) -> _Flags | None:
         """Read flags. Return those of a group, or None if they hold for the rest of the text."""
         flags = self._flags
         value = True
         any_since = False
-        while self.more():
-            char = self._take()
+        while self.has_more():
+            char = self._read_char()
             if char in "imsU":
                 flags = _with_flag(flags, char, value)
                 any_since = True
@@ -639,14 +647,14 @@ class _Parser(CharacterReader):
 
     # --- escapes ---------------------------------------------------------------------------
 
-    def _escaped(self) -> Part:
-        char = self._next()
+    def _parse_escape(self) -> Part:
+        char = self._peek()
         checks = {"A": _at_begin, "z": _at_end, "b": _at_word_edge, "B": _not_at_word_edge}
         if char in checks:
             self._at += 1
-            return self._build.check(checks[char])
-        mask = self._escaped_class()
-        return self._char(mask_of(self._escaped_code()) if mask is None else mask)
+            return self._build.assertion(checks[char])
+        mask = self._read_escaped_class()
+        return self._char_matcher(mask_of(self._read_escaped_char()) if mask is None else mask)
 
 
 def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:
@@ -673,12 +681,12 @@ def _at_line_end(text: str, position: int) -> bool:
     return position == len(text) or text[position] == "\n"
 
 
-def _is_word(text: str, position: int) -> bool:
+def _is_word_char(text: str, position: int) -> bool:
     return 0 <= position < len(text) and bool(_WORD >> ord(text[position]) & 1)
 
 
 def _at_word_edge(text: str, position: int) -> bool:
-    return _is_word(text, position - 1) != _is_word(text, position)
+    return _is_word_char(text, position - 1) != _is_word_char(text, position)
 
 
 def _not_at_word_edge(text: str, position: int) -> bool:

@@ -198,7 +198,7 @@ class Compaction:
             # This pass has read records of the transaction; it may have removed them.
             del self._unended[batch.producer_id]
             return batch
-        self._log.producers.transactions.forget(batch.last_offset)
+        self._log.producers.transactions.remove_aborted(batch.last_offset)
         entry = self._log.producers.entries.get(batch.producer_id)
         is_last = entry is not None and entry.last_offset == batch.last_offset
         if is_last and batch.max_timestamp_ms >= self._active_since_ms:

@@ -42,15 +42,15 @@ def claim_directory(
         return
     if is_foreign(storage, log_name, topic_id):
         set_directory_aside(storage, log_name, now_ms)
-    write_checkpoint(storage, f"{log_name}/{_FILE}", _label(log_name, topic_id))
+    write_checkpoint(storage, f"{log_name}/{_FILE}", _encode_label(log_name, topic_id))
 
 
 def has_label(storage: Storage, log_name: str, topic_id: TopicId) -> bool:
     """Return True if a directory has exactly the label that `claim_directory` writes."""
-    return read_checkpoint(storage, f"{log_name}/{_FILE}") == _label(log_name, topic_id)
+    return read_checkpoint(storage, f"{log_name}/{_FILE}") == _encode_label(log_name, topic_id)
 
 
-def _label(log_name: str, topic_id: TopicId) -> str:
+def _encode_label(log_name: str, topic_id: TopicId) -> str:
     return encode_partition_metadata(topic_id) + _partition_line(log_name)
 
 
@@ -126,7 +126,7 @@ def is_same_topic(claimed: TopicId | None, topic_id: TopicId) -> bool:
     return is_random and sum(one != other for one, other in zip(*texts, strict=True)) == 1
 
 
-def mark_file(log_name: str) -> str:
+def missing_records_file(log_name: str) -> str:
     """Return the name of the file that `mark_missing_records` writes."""
     return f"{log_name}/missing-records"
 
@@ -137,4 +137,4 @@ def mark_missing_records(storage: Storage, log_name: str, reason: str) -> None:
     Such a log may lack records anywhere. A follower therefore copies it again from the start, and a
     leader first catches up with the other replicas. The mark stays until then, also across a restart.
     """
-    write_checkpoint(storage, mark_file(log_name), f"{log_name} {reason}\n")
+    write_checkpoint(storage, missing_records_file(log_name), f"{log_name} {reason}\n")

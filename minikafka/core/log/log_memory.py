@@ -88,14 +88,14 @@ class LogMemory:
         # has more entries than batches; another batch of the segment is then dropped early.
         self._appended: deque[MemoryUser] = deque()
 
-    def take(self, segment: MemoryUser, size: int) -> None:
+    def reserve_for_batch(self, segment: MemoryUser, size: int) -> None:
         """Count a batch that is appended to `segment`; drop older ones first if there is no room."""
         if self.used_bytes > self.max_bytes:
             self._drop_oldest()
         self.used_bytes += size + BATCH_BYTES
         self._appended.append(segment)
 
-    def forget(self, count: int, size: int) -> None:
+    def release_batches(self, count: int, size: int) -> None:
         """Subtract `count` batches of `size` bytes together, which have left memory."""
         self.used_bytes -= size + count * BATCH_BYTES
 

@@ -71,7 +71,7 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
     # Compacted records were committed, so they are readable at once.
     watermark = max(start, segments.gaps_below, min(segments.committed_below, end))
     if segments.stored_watermark is not None:
-        watermark = max(watermark, segments.stored_watermark.within(epochs, end))
+        watermark = max(watermark, segments.stored_watermark.offset_for_log(epochs, end))
     producers.transactions.on_log_start(start)
     producers.transactions.on_high_watermark(watermark)
     return OpenedLog(start, end, watermark, epochs, producers)
@@ -91,7 +91,7 @@ def _apply_to_producers(
     """Yield the batches, after updating the producers with each."""
     for batch in batches:
         if batch.producer_id >= 0:
-            producers.take(batch)
+            producers.apply_batch(batch)
         elif holes and any(hole.start <= batch.base_offset < hole.end for hole in holes):
-            producers.transactions.hold()
+            producers.transactions.keep_open_unstable()
         yield batch

@@ -197,7 +197,7 @@ class PartitionLog(RepairableLog):
                 batches may be in a hole. The log has not changed then.
         """
         idempotent = batch.producer_id >= 0
-        if idempotent and (known := self._validate(batch, origin)) is not None:
+        if idempotent and (known := self._validate_producer_batch(batch, origin)) is not None:
             _, _, first, last, timestamp_ms = known
             return AppendInfo(first, last, timestamp_ms, self.log_start_offset, duplicate=True)
         base_offset = self.log_end_offset
@@ -221,9 +221,9 @@ class PartitionLog(RepairableLog):
         segment.append(batch)
         self.log_end_offset = batch.last_offset + 1
         if idempotent:
-            self.producers.take(batch)
+            self.producers.apply_batch(batch)
         if segment.size > self._point_due:
-            self.save_point()
+            self.save_recovery_point()
         if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
             self.flush()
         if self._observer is not None:
@@ -264,9 +264,9 @@ class PartitionLog(RepairableLog):
             segment.append(batch)
             self.log_end_offset = batch.last_offset + 1
             if batch.producer_id >= 0:
-                self.producers.take(batch)
+                self.producers.apply_batch(batch)
             if segment.size > self._point_due:
-                self.save_point()
+                self.save_recovery_point()
         # flush.messages applies to followers too, but one flush covers the whole response.
         if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
             self.flush()
@@ -334,7 +334,7 @@ class PartitionLog(RepairableLog):
             self.epochs.truncate_from_end(offset)  # an epoch without batches (KAFKA-10706)
         else:
             self._retry_after_repair(lambda: self._prepare_truncation(offset))
-            self._set_aside(offset)
+            self._set_aside_truncated_batches(offset)
             self.log_end_offset = end = self._segments.truncate_to(offset)
             self.unverified_below = min(self.unverified_below, end)
             # After an unclean election, even committed records can be truncated.
@@ -371,12 +371,12 @@ class PartitionLog(RepairableLog):
         """Remove everything; the empty log continues at `new_start`."""
         old_end = self.log_end_offset
         if max(new_start, self.log_start_offset) < old_end:
-            self._set_aside(new_start)
-        self._restart(new_start)
+            self._set_aside_truncated_batches(new_start)
+        self._restart_empty(new_start)
         if self._observer is not None:
             self._observer.truncated(self, old_end)
 
-    def _set_aside(self, offset: Offset) -> None:
+    def _set_aside_truncated_batches(self, offset: Offset) -> None:
         """Keep the batches that a truncation is about to remove, and report them."""
         if self.partition == METADATA_PARTITION:
             return
@@ -393,7 +393,7 @@ class PartitionLog(RepairableLog):
             *("committed " * is_committed, first, last, self.name, where),
         )
 
-    def _restart(self, new_start: Offset) -> None:
+    def _restart_empty(self, new_start: Offset) -> None:
         self._segments.restart_at(new_start)
         self._active_since_ms = self._wall_ms()
         self._schedule_recovery_point()
@@ -411,7 +411,7 @@ class PartitionLog(RepairableLog):
         if self._segments.active.size:
             # With this flush, a power loss can tear only the last segment.
             self.flush()
-            self.save_point()
+            self.save_recovery_point()
             self._segments.add(self.log_end_offset)
             self._active_since_ms = self._wall_ms()
             self._schedule_recovery_point()
@@ -451,7 +451,7 @@ class PartitionLog(RepairableLog):
         self._segments.flush(self.durable_end_offset)
         self.durable_end_offset = self.log_end_offset
 
-    def save_point(self) -> None:
+    def save_recovery_point(self) -> None:
         """Write a recovery point, so that the next start reads the log from its present end on.
 
         No effect if that saves little, or if the log is in memory.
@@ -461,9 +461,9 @@ class PartitionLog(RepairableLog):
             not self.producers.transactions.unreplicated
             and not self._producers_incomplete_below
         )
-        if is_complete and self._segments.is_point_due:
+        if is_complete and self._segments.is_recovery_point_due:
             self.flush()
-            self._segments.save_point(self.epochs, self.producers)
+            self._segments.save_recovery_point(self.epochs, self.producers)
         self._schedule_recovery_point()
 
     def delete(self) -> None:
@@ -484,7 +484,7 @@ class PartitionLog(RepairableLog):
 
     # --- inside ---
 
-    def _validate(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
+    def _validate_producer_batch(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
         """Run `ProducerStates.validate`, unless the producer's last batch may be in a hole."""
         if self.awaits_copy:
             entry = self.producers.entries.get(batch.producer_id)
@@ -503,7 +503,7 @@ class PartitionLog(RepairableLog):
         """Load the storage's files, or start at offset 0."""
         opened = self._read_state(has_point=True)
         if isinstance(opened, int):
-            self._restart(opened)
+            self._restart_empty(opened)
             return
         self.log_start_offset, self.log_end_offset = start, _ = opened[:2]
         self.high_watermark, self.epochs, self.producers = opened[2:]
@@ -524,7 +524,7 @@ class PartitionLog(RepairableLog):
 
     def _truncate_producers(self, end_offset: Offset) -> None:
         """Remove the effects of the batches that were truncated."""
-        point = self._segments.point_before(end_offset)
+        point = self._segments.recovery_point_before(end_offset)
         if point is None:
             batches = batches_from(self._segments, self.log_start_offset)
             self.producers.truncate(end_offset, batches)

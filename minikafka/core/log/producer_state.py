@@ -174,7 +174,7 @@ class ProducerEntry:
         self.last_offset: Offset = -1
         self.restored_offset: Offset | None = None
 
-    def restored(self) -> ProducerEntry:
+    def copy_for_restore(self) -> ProducerEntry:
         """Return a copy of the entry, for a producer that may have written more since."""
         other = copy(self)
         other.batches = self.batches.copy()
@@ -190,7 +190,7 @@ class ProducerEntry:
                     return KeptBatch(*kept)
         return None
 
-    def is_next(self, batch: Batch) -> bool:
+    def is_next_in_sequence(self, batch: Batch) -> bool:
         """Return True if a batch follows the last one and no other check can fail."""
         return (
             batch.base_sequence == self.last_sequence + 1
@@ -275,12 +275,14 @@ class ProducerStates:
         self.verifications: dict[ProducerId, Verification] = {}
         for batch in batches:
             if batch.producer_id >= 0:
-                self.take(batch)
+                self.apply_batch(batch)
 
-    def restored(self) -> ProducerStates:
+    def copy_for_restore(self) -> ProducerStates:
         """Return a copy for a restored cluster, whose producers may have written more since."""
         other = ProducerStates()
-        other.entries = {producer: entry.restored() for producer, entry in self.entries.items()}
+        other.entries = {
+            producer: entry.copy_for_restore() for producer, entry in self.entries.items()
+        }
         other.transactions = self.transactions.copy()
         return other
 
@@ -314,12 +316,12 @@ class ProducerStates:
                 producer's open transaction.
         """
         if self.verifications and origin is AppendOrigin.CLIENT:
-            self._check_first(batch)
+            self._check_first_transactional_batch(batch)
         entry = self.entries.get(batch.producer_id)
         if entry is None:
             return None
         if origin is AppendOrigin.CLIENT:
-            if entry.is_next(batch):
+            if entry.is_next_in_sequence(batch):
                 return None  # nearly always
             # Look for a retry first, because it would fail the sequence check below.
             duplicate = entry.duplicate_of(batch)
@@ -341,7 +343,7 @@ class ProducerStates:
             raise RecordsRefused(ErrorCode.INVALID_TXN_STATE, message)
         return None
 
-    def _check_first(self, batch: Batch) -> None:
+    def _check_first_transactional_batch(self, batch: Batch) -> None:
         """Check the first batch of a transaction, unless it is a duplicate or fenced."""
         verification = self.verifications.get(batch.producer_id)
         if verification is None:
@@ -353,7 +355,7 @@ class ProducerStates:
             return
         verification.check_first(batch, entry)
 
-    def take(self, batch: Batch) -> None:
+    def apply_batch(self, batch: Batch) -> None:
         """Update the state with an appended batch that has a producer id."""
         if batch.attributes & CONTROL_BIT:
             self._apply_marker(batch)
@@ -425,7 +427,7 @@ class ProducerStates:
         replayed = ProducerStates() if earlier is None else earlier
         for batch in batches:  # may raise, so nothing changes before
             if batch.producer_id in cut:
-                replayed.take(batch)
+                replayed.apply_batch(batch)
         self.entries = {key: entry for key, entry in old.items() if key not in cut}
         self.entries.update(
             {key: replayed.entries[key] for key in replayed.entries if key in cut}

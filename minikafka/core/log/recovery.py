@@ -60,7 +60,7 @@ def load_segments(
 ) -> tuple[list[Segment], list[LostPart]]:
     """Return the valid segments of the log, oldest first, and the parts that do not belong to it.
 
-    Delete the new file of an unfinished compaction. `remove_lost` removes the other parts.
+    Delete the new file of an unfinished compaction. `remove_lost_parts` removes the other parts.
 
     Args:
         new_segment: returns an empty segment with a base offset.
@@ -87,7 +87,7 @@ def load_segments(
         size = storage.size(name)
         if segment.size < size:
             sound = False
-            is_torn = not _is_followed(storage, name, segment.size)
+            is_torn = not _is_followed_by_valid_batch(storage, name, segment.size)
             lost.append(
                 LostPart(name, segment.size, size - segment.size, segment.next_offset, is_torn)
             )
@@ -95,7 +95,7 @@ def load_segments(
     return segments, lost
 
 
-def remove_lost(
+def remove_lost_parts(
     storage: Storage, log_name: str, segments: Sequence[Segment], lost: Iterable[LostPart]
 ) -> None:
     """Make the files agree with the segments: truncate a torn tail, delete the other segments."""
@@ -108,7 +108,7 @@ def remove_lost(
             storage.truncate(part.file, part.position)
 
 
-def _is_followed(storage: Storage, name: str, position: int) -> bool:
+def _is_followed_by_valid_batch(storage: Storage, name: str, position: int) -> bool:
     """Return True if a valid batch follows the batch at `position`, which is not valid."""
     head = b"".join(storage.read(name, position, PREFIX_BYTES))
     if len(head) < PREFIX_BYTES:
@@ -178,12 +178,12 @@ def _partition_of(log_name: str) -> TopicPartition:
     return TopicPartition(topic, int(number))
 
 
-def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
+def read_compaction_checkpoint(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     """Return the offset below which compaction may have left gaps, and the epochs up to there."""
     name = f"{log_name}/{_COMPACTED_FILE}"
     text = read_checkpoint(storage, name)
     if text is not None:
-        return _parse_compacted(text, name)
+        return _parse_compaction_checkpoint(text, name)
     # Release 0.1.0 gave this file the name of Kafka's file with all epochs, which begins with
     # its version, 0.
     old = f"{log_name}/{_COMPACTED_FILE_OF_0_1}"
@@ -191,14 +191,14 @@ def read_compacted(storage: Storage, log_name: str) -> tuple[Offset, _Epochs]:
     if text is None or text.split("\n", 1)[0] == "0":
         return 0, ()
     try:
-        checkpoint = _parse_compacted(text, old)
+        checkpoint = _parse_compaction_checkpoint(text, old)
     except DamagedFile:
         return 0, ()  # Kafka's file with a damaged version: the start reads the whole log
     storage.rename(old, name)
     return checkpoint
 
 
-def _parse_compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
+def _parse_compaction_checkpoint(text: str, name: str) -> tuple[Offset, _Epochs]:
     try:
         gaps_below, *numbers = map(int, text.split())
         return gaps_below, list(zip(numbers[::2], numbers[1::2], strict=True))
@@ -208,10 +208,10 @@ def _parse_compacted(text: str, name: str) -> tuple[Offset, _Epochs]:
         raise DamagedFile(name, reason, fix) from None
 
 
-def write_compacted(
+def write_compaction_checkpoint(
     storage: Storage, log_name: str, gaps_below: Offset, epochs: _Epochs
 ) -> None:
-    """Store the values for `read_compacted` durably; offset 0 means no gaps."""
+    """Store the values for `read_compaction_checkpoint` durably; offset 0 means no gaps."""
     name = f"{log_name}/{_COMPACTED_FILE}"
     if not gaps_below:
         storage.delete(name)

@@ -122,7 +122,7 @@ def latest_point(
     """Return the last readable recovery point up to `end_offset`, or None."""
     names = storage.list(f"{log_name}/")
     reported = ""
-    for offset in reversed([*offsets_of(names, _SNAPSHOT)]):
+    for offset in reversed([*offsets_in_file_names(names, _SNAPSHOT)]):
         if end_offset is not None and offset > end_offset:
             continue
         try:
@@ -155,16 +155,18 @@ def delete_points(
     storage: Storage, log_name: str, from_offset: Offset, to_offset: Offset | None = None
 ) -> None:
     """Delete the recovery points from one offset on, up to another one, inclusive."""
-    for offset in offsets_of(storage.list(f"{log_name}/"), _SNAPSHOT):
+    for offset in offsets_in_file_names(storage.list(f"{log_name}/"), _SNAPSHOT):
         if from_offset <= offset and (to_offset is None or offset <= to_offset):
             storage.delete(segment_name(log_name, offset, _SNAPSHOT))
 
 
-def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Offset]) -> None:
+def delete_orphan_indexes(
+    storage: Storage, log_name: str, base_offsets: Collection[Offset]
+) -> None:
     """Delete the indexes of segments that are gone; `base_offsets` are those of the others."""
     names = storage.list(f"{log_name}/")
     for suffix in (".index", ".timeindex", _ABORTED):
-        for offset in offsets_of(names, suffix):
+        for offset in offsets_in_file_names(names, suffix):
             if offset not in base_offsets:
                 storage.delete(segment_name(log_name, offset, suffix))
 
@@ -172,7 +174,9 @@ def delete_orphans(storage: Storage, log_name: str, base_offsets: Collection[Off
 def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> RecoveryPoint:
     name = segment_name(log_name, offset, _SNAPSHOT)
     entries = decode_producer_snapshot(file_content(storage, name), name)
-    aborted = read_aborted(storage, log_name, list(offsets_of(names, ".log")), offset)
+    aborted = read_aborted(
+        storage, log_name, list(offsets_in_file_names(names, ".log")), offset
+    )
     name = f"{log_name}/{_EPOCHS}"
     epochs = decode_epoch_checkpoint(read_checkpoint(storage, name) or "", name)
     return RecoveryPoint(
@@ -182,7 +186,7 @@ def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> 
     )
 
 
-def offsets_of(names: Iterable[str], suffix: str) -> Iterator[Offset]:
+def offsets_in_file_names(names: Iterable[str], suffix: str) -> Iterator[Offset]:
     """Yield the offsets in the names of the files with a suffix."""
     for name in names:
         offset = name[name.rfind("/") + 1 :].removesuffix(suffix)

@@ -218,7 +218,7 @@ class RepairableLog(ReadableLog):
         def read() -> OpenedLog | Offset:
             nonlocal has_point
             if not has_point:
-                segments.point = segments.point_before(segments.active.next_offset)
+                segments.point = segments.recovery_point_before(segments.active.next_offset)
             has_point = False  # each read changes the producers of its point
             return open_log(self.storage, self.name, segments)
 
@@ -230,4 +230,6 @@ class RepairableLog(ReadableLog):
 
     def _schedule_recovery_point(self) -> None:
         """Compute the size of the active segment at which the next recovery point is due."""
-        self._point_due = self._segments.active.size + self._segments.bytes_to_next_point
+        self._point_due = (
+            self._segments.active.size + self._segments.bytes_to_next_recovery_point
+        )

@@ -55,7 +55,7 @@ def count_deletable_segments(
         return 0
     count = 0
     while count < len(segments) and (
-        _expired(segments[count], config, now_timestamp_ms, lead_ms)
+        _is_segment_expired(segments[count], config, now_timestamp_ms, lead_ms)
         # Compaction may leave a segment empty; the active one may still be empty.
         or (not segments[count].size and count < len(segments) - 1)
     ):
@@ -78,7 +78,7 @@ def count_deletable_segments(
     return count
 
 
-def _expired(
+def _is_segment_expired(
     segment: Segment, config: LogConfig, now_timestamp_ms: int, lead_ms: Callable[[Offset], int]
 ) -> bool:
     if config.retention_ms < 0 or not segment.size:

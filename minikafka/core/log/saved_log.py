@@ -31,7 +31,7 @@ class SavedLog(NamedTuple):
         return self._replace(
             segments=self.segments.copy(storage),
             opened=opened._replace(
-                epochs=opened.epochs.copy(), producers=opened.producers.restored()
+                epochs=opened.epochs.copy(), producers=opened.producers.copy_for_restore()
             ),
         )
 

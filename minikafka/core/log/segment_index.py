@@ -35,7 +35,7 @@ class SegmentIndex:
     Args:
         base_offset: of the segment.
         interval_bytes: the least distance between two entries.
-        offsets, times: the content of the files, if there are any. Call `cut` then, and `take` for
+        offsets, times: the content of the files, if there are any. Call `truncate_at` then, and `index_batch` for
             each batch from the last entry on.
 
     Attributes:
@@ -63,13 +63,15 @@ class SegmentIndex:
     ) -> None:
         self._base_offset = base_offset
         self._interval_bytes = interval_bytes
-        self.offsets = _without_zeros(offsets, OFFSET_ENTRY.size)
-        self.times = _without_zeros(times, TIME_ENTRY.size)
+        self.offsets = _strip_trailing_zeros(offsets, OFFSET_ENTRY.size)
+        self.times = _strip_trailing_zeros(times, TIME_ENTRY.size)
         self._since_entry = 0
         self.latest_ms = NO_TIMESTAMP
         self._latest_offset: Offset = -1
 
-    def take(self, last_offset: Offset, position: int, size: int, timestamp_ms: int) -> None:
+    def index_batch(
+        self, last_offset: Offset, position: int, size: int, timestamp_ms: int
+    ) -> None:
         """Record a batch that is appended at `position`; add index entries if they are due.
 
         Args:
@@ -95,7 +97,7 @@ class SegmentIndex:
             relative = min(self._latest_offset - self._base_offset, _RELATIVE_MAX)
             self.times += TIME_ENTRY.pack(self.latest_ms, relative)
 
-    def before(self, offset: Offset) -> IndexEntry | None:
+    def floor_entry(self, offset: Offset) -> IndexEntry | None:
         """Return the last entry up to `offset`; None for the start of the file."""
         entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
         relative = offset - self._base_offset
@@ -122,7 +124,7 @@ class SegmentIndex:
         )
         return self._base_offset + self._time_entry(index)[1] if index >= 0 else None
 
-    def cut(self, position: int) -> IndexEntry | None:
+    def truncate_at(self, position: int) -> IndexEntry | None:
         """Remove the entries of batches from `position` on; return the last one that is left."""
         entry_numbers = range(len(self.offsets) // OFFSET_ENTRY.size)
         count = bisect_left(
@@ -199,7 +201,7 @@ class IndexCheck:
         return True
 
 
-def _without_zeros(data: bytes, entry_bytes: int) -> bytearray:
+def _strip_trailing_zeros(data: bytes, entry_bytes: int) -> bytearray:
     """Return whole entries without the zeros at their end, which an active segment of Kafka has."""
     used = len(data.rstrip(b"\0"))
     count = min(-(-used // entry_bytes), len(data) // entry_bytes)

@@ -19,9 +19,9 @@ from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.log.recovery import (
     load_batches,
     load_segments,
-    read_compacted,
-    remove_lost,
-    write_compacted,
+    read_compaction_checkpoint,
+    remove_lost_parts,
+    write_compaction_checkpoint,
 )
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
 from minikafka.core.log.set_aside import set_aside
@@ -80,7 +80,7 @@ class Segments:
         self.committed_below: Offset = 0
         self.is_flushed = False
         self.stored_watermark: StoredWatermark | None = None
-        self.gaps_below, self.stored_epochs = read_compacted(storage, log_name)
+        self.gaps_below, self.stored_epochs = read_compaction_checkpoint(storage, log_name)
         self.point: RecoveryPoint | None = None
         self.holes = read_holes(storage, log_name)
         self._load()
@@ -97,7 +97,7 @@ class Segments:
 
     def repair(self) -> None:
         """Remove the parts of the files that `lost` names."""
-        remove_lost(self._storage, self._log_name, self.items, self.lost)
+        remove_lost_parts(self._storage, self._log_name, self.items, self.lost)
 
     def copy(self, storage: Storage) -> Segments:
         """Return segments with the same batches, for a copy of the files in `storage`."""
@@ -197,7 +197,7 @@ class Segments:
         segment = self.items[index]
         return segment.position_of(end_offset) - segment.position_of(offset)
 
-    def point_before(self, offset: Offset) -> RecoveryPoint | None:
+    def recovery_point_before(self, offset: Offset) -> RecoveryPoint | None:
         """Return the last recovery point up to `offset`, or None."""
         return None
 
@@ -247,7 +247,9 @@ class Segments:
             return
         self.gaps_below = gaps_below
         self.stored_epochs = entries
-        write_compacted(self._storage, self._log_name, gaps_below, self.stored_epochs)
+        write_compaction_checkpoint(
+            self._storage, self._log_name, gaps_below, self.stored_epochs
+        )
 
     def replace(self, first: int, count: int, batches: Iterable[Batch]) -> None:
         """Replace `count` closed segments, from index `first` on, by one that has `batches`.
@@ -295,16 +297,16 @@ class Segments:
             self._storage.fsync(segment.name)
 
     @property
-    def is_point_due(self) -> bool:
+    def is_recovery_point_due(self) -> bool:
         """True if a new recovery point would save enough reading; False for a log in memory."""
         return False
 
     @property
-    def bytes_to_next_point(self) -> int:
+    def bytes_to_next_recovery_point(self) -> int:
         """The number of bytes to append until the log needs another recovery point."""
         return _NEVER
 
-    def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
+    def save_recovery_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
         """Write a recovery point at the log end offset; the caller has flushed the log."""
 
     def save_indexes(self, index: int, producers: ProducerStates) -> None:

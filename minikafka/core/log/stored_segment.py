@@ -109,15 +109,15 @@ class StoredSegment(Segment):
             self._first_timestamp_ms = batch.max_timestamp_ms
         if batch.base_offset != self.next_offset:
             self.has_gaps = True
-        self._memory.take(self, size)
+        self._memory.reserve_for_batch(self, size)
         super().append(batch)
         timestamp_ms = batch.max_timestamp_ms if batch.record_count else NO_TIMESTAMP
-        self._index.take(batch.last_offset, position, size, timestamp_ms)
+        self._index.index_batch(batch.last_offset, position, size, timestamp_ms)
 
     def drop(self, count: int) -> None:
         """Drop the `count` oldest batches from memory; they stay in the file."""
         last = self.batches[count - 1]
-        self._memory.forget(count, self._ends[count - 1] - self._start)
+        self._memory.release_batches(count, self._ends[count - 1] - self._start)
         self._start = self._ends[count - 1]
         self._start_offset = last.next_offset
         self._start_timestamp_ms = self._max_timestamps[count - 1]
@@ -179,7 +179,7 @@ class StoredSegment(Segment):
         batches: list[Batch] = []
         size = 0
         try:
-            for batch in self._stored_from(offset, max_bytes):
+            for batch in self._batches_on_disk_from(offset, max_bytes):
                 fits = size + batch.size <= max_bytes or (at_least_one and not batches)
                 if not fits or batch.last_offset >= end_offset:
                     return Slice(batches, size)
@@ -215,7 +215,7 @@ class StoredSegment(Segment):
         if offset >= self._start_offset:
             index = self.index_of(offset)
             removed = self.batches[index:]
-            self._memory.forget(len(removed), sum(batch.size for batch in removed))
+            self._memory.release_batches(len(removed), sum(batch.size for batch in removed))
             self.truncate(index)
             self._reindex_tail()
             return
@@ -263,7 +263,7 @@ class StoredSegment(Segment):
 
         Do nothing if the indexes are missing, or do not fit. The file must be read then.
         """
-        offsets, times = (self._content(self._sibling_file(suffix)) for suffix in _INDEXES)
+        offsets, times = (self._read_file(self._sibling_file(suffix)) for suffix in _INDEXES)
         if not offsets:
             return
         interval_bytes = self._memory.index_interval_bytes
@@ -285,7 +285,7 @@ class StoredSegment(Segment):
     def _sibling_file(self, suffix: str) -> str:
         return self.name.removesuffix(".log") + suffix
 
-    def _content(self, name: str) -> bytes:
+    def _read_file(self, name: str) -> bytes:
         return b"".join(self._storage.read(name, 0, self._storage.size(name)))
 
     def _write_rest(self, name: str, data: bytearray, known: int) -> None:
@@ -300,13 +300,15 @@ class StoredSegment(Segment):
 
     # --- inside ---
 
-    def _stored_from(self, offset: Offset, max_bytes: int = _PART_BYTES) -> Iterator[Batch]:
+    def _batches_on_disk_from(
+        self, offset: Offset, max_bytes: int = _PART_BYTES
+    ) -> Iterator[Batch]:
         """Yield the batches that are only in the file, from the one that contains `offset` on."""
         position, expected = self._locate(offset)
         end = self._start
         part_bytes = min(max(max_bytes, HEADER_BYTES), _PART_BYTES)
         for batch in framed_batches(self._storage, self.name, position, end, part_bytes):
-            self._check_follows(batch, expected, position)
+            self._check_batch_offsets(batch, expected, position)
             if batch.last_offset < self._epochs_below:
                 epoch = self._epochs.epoch_of(batch.base_offset)
                 if epoch not in (NO_LEADER_EPOCH, batch.leader_epoch):
@@ -327,7 +329,7 @@ class StoredSegment(Segment):
         Args:
             end: the position up to which to search; by default, that of the batches in memory.
         """
-        entry = self._index.before(offset)
+        entry = self._index.floor_entry(offset)
         expected = self.base_offset
         end = self._start if end is None else end
         for position, header in self._headers(self._position(entry, end), end):
@@ -335,7 +337,7 @@ class StoredSegment(Segment):
                 if header.last_offset != entry.offset:
                     raise DamagedRecords(self.name, position)
                 expected = header.base_offset
-            self._check_follows(header, expected, position)
+            self._check_batch_offsets(header, expected, position)
             if header.last_offset >= offset:
                 return _Location(position, expected)
             expected = header.next_offset
@@ -343,7 +345,7 @@ class StoredSegment(Segment):
 
     def _position_of_end(self, end_offset: Offset) -> int:
         """Return the file position after the batches that end at or before `end_offset`."""
-        entry = self._index.before(end_offset - 1)
+        entry = self._index.floor_entry(end_offset - 1)
         end = self._storage.size(self.name)
         start = self._position(entry, end)
         for position, header in self._headers(start, end):
@@ -378,7 +380,7 @@ class StoredSegment(Segment):
                 raise DamagedRecords(self.name, position)
             position += at
 
-    def _check_follows(self, batch: Batch, expected: Offset, position: int) -> None:
+    def _check_batch_offsets(self, batch: Batch, expected: Offset, position: int) -> None:
         """Check the offsets of a batch, which its CRC does not cover."""
         first = batch.base_offset
         follows = first == expected or (self.has_gaps and first > expected)
@@ -387,13 +389,13 @@ class StoredSegment(Segment):
 
     def _reindex_tail(self) -> Batch | None:
         """Index the last batches again after a truncation; return the header of the last one."""
-        entry = self._index.cut(self.size)
+        entry = self._index.truncate_at(self.size)
         offsets, times = self._saved
         self._saved = min(offsets, len(self._index.offsets)), min(times, len(self._index.times))
         last = None
         for position, header in self._headers(self._position(entry, self.size), self.size):
             timestamp_ms = header.max_timestamp_ms if header.record_count else NO_TIMESTAMP
-            self._index.take(header.last_offset, position, header.size, timestamp_ms)
+            self._index.index_batch(header.last_offset, position, header.size, timestamp_ms)
             last = header
         return None if last is None else _header(last.view)
 

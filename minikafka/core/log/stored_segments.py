@@ -12,7 +12,7 @@ from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.log.recovery_point import (
     RecoveryPoint,
-    delete_orphans,
+    delete_orphan_indexes,
     delete_points,
     latest_point,
     write_point,
@@ -62,7 +62,7 @@ class StoredSegments(Segments):
         super().repair()
         end = self.items[-1].next_offset if self.items else 0
         delete_points(self._storage, self._log_name, end + 1)
-        delete_orphans(self._storage, self._log_name, self._base_offsets)
+        delete_orphan_indexes(self._storage, self._log_name, self._base_offsets)
 
     def _reopen_segment(self, base_offset: Offset) -> Segment:
         segment = self._new_segment(base_offset)
@@ -75,7 +75,7 @@ class StoredSegments(Segments):
     def _new_segment(self, base_offset: Offset) -> StoredSegment:
         return StoredSegment(self._log_name, base_offset, self._storage, self._memory)
 
-    def point_before(self, offset: Offset) -> RecoveryPoint | None:
+    def recovery_point_before(self, offset: Offset) -> RecoveryPoint | None:
         """Return the last recovery point up to `offset`, or None."""
         return latest_point(self._storage, self._log_name, offset)
 
@@ -96,12 +96,12 @@ class StoredSegments(Segments):
         super().restart_at(base_offset)
 
     @property
-    def is_point_due(self) -> bool:
+    def is_recovery_point_due(self) -> bool:
         """True if a new recovery point would save the next start enough reading."""
         return self._unread_bytes > self._memory.unread_bytes_max // _LITTLE_PART
 
     @property
-    def bytes_to_next_point(self) -> int:
+    def bytes_to_next_recovery_point(self) -> int:
         """The number of bytes to append until the log needs another recovery point."""
         return max(0, self._memory.unread_bytes_max - self._unread_bytes)
 
@@ -114,7 +114,7 @@ class StoredSegments(Segments):
             size = 0  # the segment is new
         return sum(segment.size for segment in self.items[index:]) - size
 
-    def save_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
+    def save_recovery_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
         """Write a recovery point at the log end offset; the caller has flushed the log."""
         offset = self.active.next_offset
         last = self._unread[0]

@@ -56,7 +56,7 @@ class TransactionIndex:
         self.aborted = list(aborted)
         self._last_offsets = [transaction.last_offset for transaction in self.aborted]
 
-    def hold(self) -> None:
+    def keep_open_unstable(self) -> None:
         """Keep the open transactions unstable, because their markers may be in a hole."""
         self._held = min([self._held, *self._open[:1]])
 
@@ -95,7 +95,7 @@ class TransactionIndex:
         del self.aborted[:count], self._last_offsets[:count]
         self._keep_unreplicated(log_start_offset, NEVER)
 
-    def forget(self, marker_offset: Offset) -> None:
+    def remove_aborted(self, marker_offset: Offset) -> None:
         """Remove an aborted transaction of which compaction left nothing but the marker.
 
         Otherwise a consumer would wait for a marker that may be gone, and drop later records of

@@ -48,7 +48,7 @@ def create_acls(
     results: list[KafkaError | None] = []
     for acl in acls:
         try:
-            _check(image, acl)
+            _check_acl(image, acl)
         except KafkaError as error:
             results.append(error)
             continue
@@ -62,21 +62,21 @@ def create_acls(
     return Decision(tuple(AclCreated(*acl) for acl in created), tuple(results))
 
 
-def _check(image: MetadataImage, acl: Acl) -> None:
-    kind = _known(ResourceType, acl.resource_type)
+def _check_acl(image: MetadataImage, acl: Acl) -> None:
+    kind = _enum_or_unknown(ResourceType, acl.resource_type)
     if kind == ResourceType.CLUSTER and acl.resource_name != CLUSTER_NAME:
         raise invalid_request(f"The only valid name for the CLUSTER resource is {CLUSTER_NAME}")
     if not acl.resource_name:
         raise invalid_request("Invalid empty resource name")
     if kind in (ResourceType.UNKNOWN, ResourceType.ANY):
         raise invalid_request(f"Invalid resourceType {kind.name}")
-    pattern = _known(PatternType, acl.pattern_type)
+    pattern = _enum_or_unknown(PatternType, acl.pattern_type)
     if pattern not in (PatternType.LITERAL, PatternType.PREFIXED):
         raise invalid_request(f"Invalid patternType {pattern.name}")
-    operation = _known(Operation, acl.operation)
+    operation = _enum_or_unknown(Operation, acl.operation)
     if operation in (Operation.UNKNOWN, Operation.ANY):
         raise invalid_request(f"Invalid operation {operation.name}")
-    permission = _known(Permission, acl.permission)
+    permission = _enum_or_unknown(Permission, acl.permission)
     if permission not in (Permission.ALLOW, Permission.DENY):
         raise invalid_request(f"Invalid permissionType {permission.name}")
     if ":" not in acl.principal:
@@ -131,12 +131,13 @@ def delete_acls(
 
 def _check_filter(acl_filter: AclFilter) -> None:
     if not (
-        _known(ResourceType, acl_filter.resource_type)
-        and _known(PatternType, acl_filter.pattern_type)
+        _enum_or_unknown(ResourceType, acl_filter.resource_type)
+        and _enum_or_unknown(PatternType, acl_filter.pattern_type)
     ):
         raise invalid_request("Unknown patternFilter.")
     if not (
-        _known(Operation, acl_filter.operation) and _known(Permission, acl_filter.permission)
+        _enum_or_unknown(Operation, acl_filter.operation)
+        and _enum_or_unknown(Permission, acl_filter.permission)
     ):
         raise invalid_request("Unknown entryFilter.")
 
@@ -146,7 +147,7 @@ def describe_acls(image: MetadataImage, acl_filter: AclFilter) -> tuple[Acl, ...
     return tuple(sorted(acl for acl in image.acls or () if acl_filter.matches(acl)))
 
 
-def _known(kind: type[E], number: int) -> E:
+def _enum_or_unknown(kind: type[E], number: int) -> E:
     """Return the member with this number; the first one, UNKNOWN, if there is none."""
     try:
         return kind(number)

@@ -21,7 +21,7 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import change_in
+from minikafka.core.metadata.leadership import change_partition_in_image
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 
@@ -61,29 +61,31 @@ def alter_partition(
     for change in command.changes:
         topic = image.topic_by_id(change.topic_id)
         if topic is None:
-            results.append(_refused(change, ErrorCode.UNKNOWN_TOPIC_ID))
+            results.append(_error_result(change, ErrorCode.UNKNOWN_TOPIC_ID))
             continue
         key = (change.topic_id, change.partition)
         if not 0 <= change.partition < len(topic.partitions):
-            results.append(_refused(change, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
+            results.append(_error_result(change, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
             continue
         partition = topic.partitions[change.partition]
-        error = _problem(image, command.broker_id, partition, change)
+        error = _isr_change_error(image, command.broker_id, partition, change)
         if key in done:
             error = ErrorCode.INVALID_REQUEST
         done[key] = None
         if error is not ErrorCode.NONE:
-            results.append(_refused(change, error))
+            results.append(_error_result(change, error))
             continue
         isr = tuple(broker_id for broker_id, _ in change.new_isr)
-        record = change_in(image, topic, change.partition, isr, recovering=change.recovering)
+        record = change_partition_in_image(
+            image, topic, change.partition, isr, recovering=change.recovering
+        )
         if record is not None:
             records.append(record)
-        results.append(_result(change, command.broker_id, record or partition))
+        results.append(_isr_change_result(change, command.broker_id, record or partition))
     return Decision(tuple(records), tuple(results))
 
 
-def _problem(
+def _isr_change_error(
     image: MetadataImage, sender: BrokerId, partition: PartitionImage, change: IsrChange
 ) -> ErrorCode:
     """Return the error of a change, in Kafka's order of checks, or NONE."""
@@ -117,11 +119,11 @@ def _all_eligible(image: MetadataImage, new_isr: tuple[tuple[BrokerId, int], ...
     return True
 
 
-def _result(
+def _isr_change_result(
     change: IsrChange, sender: BrokerId, state: PartitionImage | PartitionChanged
 ) -> IsrChangeResult:
     if state.leader != sender:
-        return _refused(change, ErrorCode.NEW_LEADER_ELECTED)
+        return _error_result(change, ErrorCode.NEW_LEADER_ELECTED)
     return IsrChangeResult(
         topic_id=change.topic_id,
         partition=change.partition,
@@ -133,5 +135,5 @@ def _result(
     )
 
 
-def _refused(change: IsrChange, error: ErrorCode) -> IsrChangeResult:
+def _error_result(change: IsrChange, error: ErrorCode) -> IsrChangeResult:
     return IsrChangeResult(change.topic_id, change.partition, error)

@@ -44,7 +44,7 @@ class Assignment(Struct, frozen=True):
         return bool(self.adding or self.removing)
 
 
-def reassigned(partition: PartitionImage, target: tuple[BrokerId, ...]) -> Assignment:
+def begin_reassignment(partition: PartitionImage, target: tuple[BrokerId, ...]) -> Assignment:
     """Return the assignment with which a reassignment of `partition` to `target` begins.
 
     If another reassignment is ongoing, all its replicas count as current ones. As in Kafka, if
@@ -88,7 +88,9 @@ def maybe_complete_reassignment(
     return target, isr
 
 
-def reverted(partition: PartitionImage) -> tuple[Assignment, tuple[BrokerId, ...], bool]:
+def revert_reassignment(
+    partition: PartitionImage,
+) -> tuple[Assignment, tuple[BrokerId, ...], bool]:
     """Return the assignment and the ISR after a cancelled reassignment; True if that is unclean.
 
     Added replicas are removed, and replicas that were to be removed stay. It is unclean if only
@@ -101,7 +103,7 @@ def reverted(partition: PartitionImage) -> tuple[Assignment, tuple[BrokerId, ...
     if isr:
         return Assignment(replicas), isr, False
     if not replicas:
-        raise bad_assignment(
+        raise invalid_assignment_error(
             "Invalid replica assignment: addingReplicas contains all replicas."
         )
     return Assignment(replicas), replicas[:1], True
@@ -110,22 +112,24 @@ def reverted(partition: PartitionImage) -> tuple[Assignment, tuple[BrokerId, ...
 def check_replicas(image: MetadataImage, replicas: Sequence[BrokerId]) -> None:
     """Raise KafkaError INVALID_REPLICA_ASSIGNMENT unless these are distinct registered brokers."""
     if not replicas:
-        raise bad_assignment("The manual partition assignment includes an empty replica list.")
+        raise invalid_assignment_error(
+            "The manual partition assignment includes an empty replica list."
+        )
     previous: BrokerId | None = None
     for broker_id in sorted(replicas):
         if broker_id not in image.brokers:
-            raise bad_assignment(
+            raise invalid_assignment_error(
                 f"The manual partition assignment includes broker {broker_id}, but no such "
                 "broker is registered."
             )
         if broker_id == previous:
-            raise bad_assignment(
+            raise invalid_assignment_error(
                 f"The manual partition assignment includes the broker {broker_id} more than "
                 "once."
             )
         previous = broker_id
 
 
-def bad_assignment(message: str) -> KafkaError:
+def invalid_assignment_error(message: str) -> KafkaError:
     """Return an INVALID_REPLICA_ASSIGNMENT error."""
     return KafkaError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)

@@ -45,12 +45,12 @@ def check_broker_change(
         KafkaError: INVALID_REQUEST, or INVALID_CONFIG for an operation on a config that is no list.
     """
     if resource.name:
-        _check_name(resource.name, receiver)
+        _check_broker_id(resource.name, receiver)
     for op in resource.ops:
         _check_operation(op)
     present = {} if replaces else image.configs.get((BROKER_RESOURCE, resource.name), {})
-    new_configs = _after(present, resource.ops)
-    _check_names(new_configs)
+    new_configs = _apply_operations(present, resource.ops)
+    _check_dynamically_updatable(new_configs)
     try:
         for name, text in new_configs.items():
             plain = _OF_LISTENER.sub(r"\1", name)
@@ -58,19 +58,19 @@ def check_broker_change(
             if key is not None:
                 key.parse(text, exact=name != "config.providers")
         if not resource.name:
-            _refuse(
+            _reject_configs_if_any(
                 "Cannot update these configs at default cluster level, broker id must be "
                 "specified",
                 [name for name in new_configs if _is_per_broker(name)],
             )
-        after = _config_with(image, resource.name, new_configs)
+        after = _config_after_change(image, resource.name, new_configs)
         if receiver is not None:
             check_reconfiguration(image.broker_config(), after)
     except ConfigError as error:
         raise invalid_request(str(error)) from error
 
 
-def _check_name(name: str, receiver: BrokerId | None) -> None:
+def _check_broker_id(name: str, receiver: BrokerId | None) -> None:
     try:
         broker_id = int(name)
     except ValueError:
@@ -92,7 +92,7 @@ def _check_operation(op: ConfigOp) -> None:
         raise invalid_config(f"Config value {word} is not allowed for config key: {op.name}")
 
 
-def _after(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
+def _apply_operations(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
     """Return the configs of the resource after `ops`."""
     new_configs = dict(present)
     for op in ops:
@@ -102,12 +102,12 @@ def _after(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str
             text = op.value
             if op.op != OpType.SET:
                 before = new_configs.get(op.name, BROKER_KEYS[op.name].default or "")
-                text = change_list(before, op)
+                text = apply_list_operation(before, op)
             new_configs[op.name] = text
     return new_configs
 
 
-def change_list(before: str, op: ConfigOp) -> str:
+def apply_list_operation(before: str, op: ConfigOp) -> str:
     """Return the text of a list after its items were appended or subtracted."""
     parts = [part for part in before.split(",") if part]
     for item in (op.value or "").split(","):
@@ -118,15 +118,15 @@ def change_list(before: str, op: ConfigOp) -> str:
     return ",".join(parts)
 
 
-def _check_names(new_configs: Mapping[str, str]) -> None:
+def _check_dynamically_updatable(new_configs: Mapping[str, str]) -> None:
     """Check that these configs can change while brokers run."""
     fixed = [
         name
         for name in new_configs
         if name in BROKER_KEYS and BROKER_KEYS[name].mode is UpdateMode.READ_ONLY
     ]
-    _refuse("Cannot update these configs dynamically", fixed)
-    _refuse(
+    _reject_configs_if_any("Cannot update these configs dynamically", fixed)
+    _reject_configs_if_any(
         "These security configs can be dynamically updated only per-listener using the listener "
         "prefix",
         [name for name in new_configs if name.startswith(_STORES)],
@@ -140,12 +140,12 @@ def _is_per_broker(name: str) -> bool:
     return name in BROKER_KEYS and BROKER_KEYS[name].mode is UpdateMode.PER_BROKER
 
 
-def _refuse(reason: str, names: list[str]) -> None:
+def _reject_configs_if_any(reason: str, names: list[str]) -> None:
     if names:
         raise invalid_request(f"{reason}: [{', '.join(names)}]")
 
 
-def _config_with(
+def _config_after_change(
     image: MetadataImage, name: str, new_configs: Mapping[str, str]
 ) -> BrokerConfig:
     """Return this broker's config as it would be if the resource had the configs `new_configs`."""

@@ -120,8 +120,8 @@ def alter_client_quotas(
         try:
             values = dict(alteration.values)
             if entity in results or len(values) < len(alteration.values):
-                raise invalid_request(f"Ignoring duplicate entity {_shown(entity)}")
-            records += _changes(image, dict(entity), values)
+                raise invalid_request(f"Ignoring duplicate entity {_format_entity(entity)}")
+            records += _quota_change_records(image, dict(entity), values)
         except KafkaError as error:
             results[entity] = QuotaResult(entity, error.code, error.message)
         else:
@@ -129,16 +129,16 @@ def alter_client_quotas(
     return Decision(() if command.validate_only else tuple(records), tuple(results.values()))
 
 
-def _shown(entity: NamedEntity) -> str:
+def _format_entity(entity: NamedEntity) -> str:
     """Return an entity as Kafka's messages show it."""
     names = ", ".join(f"{kind}={'null' if name is None else name}" for kind, name in entity)
     return f"ClientQuotaEntity(entries={{{names}}})"
 
 
-def _changes(
+def _quota_change_records(
     image: MetadataImage, names: Mapping[str, str | None], values: Mapping[str, float | None]
 ) -> Iterable[ClientQuotaChanged]:
-    entity = _checked(names)
+    entity = _parse_entity(names)
     quotas = _OF_USERS if entity.ip is None else _OF_ADDRESSES
     present = image.client_quotas.get(entity, {})
     changes = []
@@ -153,7 +153,7 @@ def _changes(
     return changes
 
 
-def _checked(names: Mapping[str, str | None]) -> QuotaEntity:
+def _parse_entity(names: Mapping[str, str | None]) -> QuotaEntity:
     """Return the entity; raise KafkaError if it is invalid."""
     if not names:
         raise invalid_request("Invalid empty client quota entity")
@@ -212,7 +212,7 @@ def describe_client_quotas(
     return [
         (entity, quotas)
         for entity, quotas in image.client_quotas.items()
-        if _fits(entity, wanted, strict=strict)
+        if _matches_filters(entity, wanted, strict=strict)
     ]
 
 
@@ -240,7 +240,9 @@ def _check_filter(quota_filter: QuotaFilter, earlier: Mapping[str, str | None]) 
         raise invalid_request(f"Unknown match type {quota_filter.match_type}")
 
 
-def _fits(entity: QuotaEntity, wanted: Mapping[str, str | None], *, strict: bool) -> bool:
+def _matches_filters(
+    entity: QuotaEntity, wanted: Mapping[str, str | None], *, strict: bool
+) -> bool:
     """Return True if the entity has all wanted types, with the names that are not None."""
     names = {
         kind: name

@@ -39,7 +39,11 @@ from minikafka.core.metadata.image_parts import (
     GROUP_RESOURCE,
     TOPIC_RESOURCE,
 )
-from minikafka.core.metadata.leadership import all_partitions, change_in, clear_elr
+from minikafka.core.metadata.leadership import (
+    all_partitions,
+    change_partition_in_image,
+    clear_elr,
+)
 from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     MetadataRecord,
@@ -112,7 +116,7 @@ def elr_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
     return tuple(records)
 
 
-def preprocess(
+def prevalidate_changes(
     image: MetadataImage,
     resources: Iterable[ConfigResource],
     receiver: BrokerId | None = None,
@@ -145,7 +149,7 @@ def preprocess(
                 or (resource.resource_type == BROKER_LOGGER_RESOURCE and not replaces)
             ):
                 raise KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
-            _check_form(image, resource, receiver, replaces)
+            _check_type_and_operations(image, resource, receiver, replaces)
         except KafkaError as error:
             refusals.append(ConfigRefusal(error.code, error.message))
         else:
@@ -163,7 +167,7 @@ def alter_configs(
     """
     records: list[MetadataRecord] = []
     results = []
-    refusals = preprocess(image, command.resources, replaces=command.replaces)
+    refusals = prevalidate_changes(image, command.resources, replaces=command.replaces)
     for resource, refusal in zip(command.resources, refusals, strict=True):
         if refusal is None:
             try:
@@ -267,9 +271,9 @@ def _new_value(
     if current is None:
         config = image.static_config
         current = config.topic_default(op.name) if topic else config.text(op.name)
-    from minikafka.core.metadata.broker_configs import change_list
+    from minikafka.core.metadata.broker_configs import apply_list_operation
 
-    return change_list(current or "", op)
+    return apply_list_operation(current or "", op)
 
 
 def _check_names(resource: ConfigResource) -> None:
@@ -282,7 +286,7 @@ def _check_names(resource: ConfigResource) -> None:
         raise invalid_request(f"Null value not supported for : {', '.join(nulls)}")
 
 
-def _check_form(
+def _check_type_and_operations(
     image: MetadataImage, resource: ConfigResource, receiver: BrokerId | None, replaces: bool
 ) -> None:
     """Raise KafkaError if the request is invalid whatever the state of the resource."""
@@ -303,7 +307,7 @@ def _check_form(
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
 
 
-def config_effects(
+def partition_changes_for_configs(
     image: MetadataImage, records: Sequence[MetadataRecord]
 ) -> list[PartitionChanged]:
     """Return the partition changes that belong to the batch of some config changes.
@@ -327,8 +331,8 @@ def config_effects(
     changes = []
     for topic, number, partition in all_partitions(after):
         change = None
-        if not partition.has_leader and _became_unclean(image, after, topic.name):
-            change = change_in(after, topic, number, unclean=True)
+        if not partition.has_leader and _enables_unclean_election(image, after, topic.name):
+            change = change_partition_in_image(after, topic, number, unclean=True)
         if change is None and cleared & {(TOPIC_RESOURCE, topic.name), (BROKER_RESOURCE, "")}:
             change = clear_elr(topic, number)
         if change is not None:
@@ -336,7 +340,7 @@ def config_effects(
     return changes
 
 
-def _became_unclean(before: MetadataImage, after: MetadataImage, topic: str) -> bool:
+def _enables_unclean_election(before: MetadataImage, after: MetadataImage, topic: str) -> bool:
     return (
         after.topic_config(topic).unclean_leader_election_enable
         and not before.topic_config(topic).unclean_leader_election_enable

@@ -38,7 +38,7 @@ from minikafka.core.metadata import (
     elections,
 )
 from minikafka.core.metadata.alter_partition import check_broker_epoch
-from minikafka.core.metadata.configs import config_effects
+from minikafka.core.metadata.configs import partition_changes_for_configs
 from minikafka.core.metadata.controller_commands import (
     AllocateProducerIds,
     AlterConfigs,
@@ -194,7 +194,7 @@ class Controller:
         self._timers = self._election_timers()
         self._active = False
         self.election_counts = ElectionCounts()
-        self._draw_anew()
+        self._reseed_generators()
 
     @property
     def image(self) -> MetadataImage:
@@ -206,7 +206,7 @@ class Controller:
     ) -> MetadataDelta:
         """Apply appended records of any controller, up to `end_offset` (exclusive)."""
         if self._active:
-            self.election_counts.note(self._image, records)
+            self.election_counts.count_elections(self._image, records)
         self._image, delta = self._image.apply(records, end_offset, epoch)
         return delta
 
@@ -216,7 +216,7 @@ class Controller:
         Every unfenced broker gets a new session, because its heartbeats went to the previous
         controller. The returned records initialize a new cluster.
         """
-        self._draw_anew()
+        self._reseed_generators()
         self._liveness = Liveness(self._config.broker_session_timeout_ms)
         self._timers = self._election_timers()
         for timer in self._timers:
@@ -237,7 +237,7 @@ class Controller:
         )
         return (preferred, unclean) if config.auto_leader_rebalance_enable else (unclean,)
 
-    def _draw_anew(self) -> None:
+    def _reseed_generators(self) -> None:
         # The offset makes the seeds unique: a controller that is active again must not generate
         # the same topic ids.
         offset = self._image.offset
@@ -335,12 +335,12 @@ class Controller:
         broker = self._image.brokers[broker_id]
         caught_up = command.current_metadata_offset >= broker.broker_epoch
         if broker.fenced:
-            return self._fenced_heartbeat(broker, command, now_ms, caught_up=caught_up)
+            return self._handle_fenced_heartbeat(broker, command, now_ms, caught_up=caught_up)
         self._liveness.heartbeat(broker_id, now_ms, command.current_metadata_offset)
-        if command.want_fence or (command.want_shut_down and self._may_go(broker)):
+        if command.want_fence or (command.want_shut_down and self._may_shut_down(broker)):
             self._liveness.close(broker_id)
             result = HeartbeatResult(caught_up, True, command.want_shut_down)
-            return Decision(self._fencing(broker), result)
+            return Decision(self._fencing_records(broker), result)
         result = HeartbeatResult(caught_up, False, False)
         if not command.want_shut_down or broker.in_controlled_shutdown:
             return Decision((), result)
@@ -351,7 +351,7 @@ class Controller:
         self._liveness.begin_shutdown(broker_id, self._image.offset + len(records) - 1)
         return Decision(records, result)
 
-    def _fenced_heartbeat(
+    def _handle_fenced_heartbeat(
         self, broker: BrokerImage, command: BrokerHeartbeat, now_ms: int, *, caught_up: bool
     ) -> Decision[HeartbeatResult]:
         if command.want_shut_down:
@@ -365,7 +365,7 @@ class Controller:
         )
         return Decision(records, HeartbeatResult(caught_up, False, False))
 
-    def _may_go(self, broker: BrokerImage) -> bool:
+    def _may_shut_down(self, broker: BrokerImage) -> bool:
         """Return True if the broker may stop."""
         leads = any(
             partition.leader == broker.broker_id
@@ -381,7 +381,7 @@ class Controller:
     def _is_live(self, broker: BrokerImage, now_ms: int) -> bool:
         return not broker.fenced and self._liveness.is_valid(broker.broker_id, now_ms)
 
-    def _fencing(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
+    def _fencing_records(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
         """Return the records that fence the broker, after those that elect new leaders."""
         if broker.fenced:
             return ()
@@ -403,11 +403,11 @@ class Controller:
             self._liveness.close(broker_id)
             broker = self._image.brokers.get(broker_id)
             if broker is not None and not broker.fenced:
-                return Decision(self._fencing(broker), broker_id)
+                return Decision(self._fencing_records(broker), broker_id)
         records: list[PartitionChanged] = []
         for timer in self._timers:
             if not records:  # the next kind of election must see these results
-                records = timer.elections(self._image, now_ms)
+                records = timer.run_if_due(self._image, now_ms)
         return Decision(tuple(records), None)
 
     def next_deadline_ms(self) -> int | None:
@@ -453,7 +453,7 @@ class Controller:
     def alter_configs(self, command: AlterConfigs) -> Decision[tuple[ResourceResult, ...]]:
         """See `configs.alter_configs`; the records include the effects on partitions."""
         decision = configs.alter_configs(self._image, command)
-        effects = config_effects(self._image, decision.records)
+        effects = partition_changes_for_configs(self._image, decision.records)
         return Decision((*decision.records, *effects), decision.result)
 
     def alter_partition(self, command: AlterPartition) -> Decision[tuple[IsrChangeResult, ...]]:

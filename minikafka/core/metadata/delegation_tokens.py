@@ -112,13 +112,13 @@ def renew_token(
         KafkaError: DELEGATION_TOKEN_AUTH_DISABLED, DELEGATION_TOKEN_NOT_FOUND,
             DELEGATION_TOKEN_EXPIRED or DELEGATION_TOKEN_OWNER_MISMATCH.
     """
-    token_id, token = _find(image, proof)
+    token_id, token = _find_token_by_hmac(image, proof)
     if _has_expired(token, now_ms):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_EXPIRED)
     _check_renewer(token, user)
     longest_ms = image.static_config.get_int("delegation.token.expiry.time.ms")
     period_ms = min(longest_ms, period_ms) if period_ms > 0 else longest_ms
-    return _expiring(token_id, token, now_ms + period_ms)
+    return _set_expiry(token_id, token, now_ms + period_ms)
 
 
 def expire_token(
@@ -128,13 +128,13 @@ def expire_token(
 
     The arguments, the result and the errors are those of `renew_token`.
     """
-    token_id, token = _find(image, proof)
+    token_id, token = _find_token_by_hmac(image, proof)
     _check_renewer(token, user)
     if period_ms < 0:
         return Decision((DelegationTokenRemoved(token_id),), now_ms)
     if _has_expired(token, now_ms):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_EXPIRED)
-    return _expiring(token_id, token, now_ms + period_ms)
+    return _set_expiry(token_id, token, now_ms + period_ms)
 
 
 def remove_expired_tokens(image: MetadataImage, now_ms: int) -> Decision[None]:
@@ -173,7 +173,7 @@ def _check_enabled(config: BrokerConfig) -> None:
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
 
 
-def _find(image: MetadataImage, proof: bytes) -> tuple[str, DelegationToken]:
+def _find_token_by_hmac(image: MetadataImage, proof: bytes) -> tuple[str, DelegationToken]:
     """Return the token with this HMAC, and its id."""
     config = image.static_config
     _check_enabled(config)
@@ -192,7 +192,7 @@ def _check_renewer(token: DelegationToken, user: Principal) -> None:
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH)
 
 
-def _expiring(token_id: str, token: DelegationToken, expires_ms: int) -> Decision[int]:
+def _set_expiry(token_id: str, token: DelegationToken, expires_ms: int) -> Decision[int]:
     expires_ms = min(token.expires_ms_max, expires_ms)
     changed = replace(token, expires_ms=expires_ms)
     return Decision((DelegationTokenSet(token_id, *astuple(changed)),), expires_ms)

@@ -43,7 +43,7 @@ def delete_topics(
     # Ids first: if a name refers to the same topic, the name gets the error.
     for ref in sorted(counts, key=lambda ref: ref.name is not None):
         try:
-            topic = _find(image, ref, counts[ref])
+            topic = _find_topic(image, ref, counts[ref])
         except KafkaError as error:
             results[ref] = DeletedTopic(ref.name, ref.topic_id, error.code, error.message)
             continue
@@ -67,7 +67,7 @@ def delete_topics(
     return Decision(tuple(records), tuple(results[ref] for ref in counts if ref in results))
 
 
-def _find(image: MetadataImage, ref: TopicRef, count: int) -> TopicImage:
+def _find_topic(image: MetadataImage, ref: TopicRef, count: int) -> TopicImage:
     """Return the topic to which `ref` refers, or raise KafkaError."""
     has_id = ref.topic_id != ZERO_ID
     if ref.name is not None and has_id:

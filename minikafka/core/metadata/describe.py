@@ -113,12 +113,12 @@ def effective_topic_configs(
             continue
         broker_names = TOPIC_SYNONYMS.get(name)
         synonyms = sources.synonyms(broker_names[0].name) if broker_names else []
-        value = _shown(key, broker.topic_default(name) if given is None else given)
+        value = _format_value(key, broker.topic_default(name) if given is None else given)
         if given is not None and as_written:
             value = given
         if given is not None:
             synonyms.insert(0, ConfigSynonym(name, value, TOPIC_SOURCE))
-        entries.append(_entry(name, key, value, synonyms))
+        entries.append(_config_entry(name, key, value, synonyms))
     return entries
 
 
@@ -133,14 +133,14 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
         synonym = GROUP_SYNONYMS.get(config)
         if key.internal and given is None and synonym not in broker.explicit:
             continue
-        value = _shown(key, group_default(broker, config) if given is None else given)
+        value = _format_value(key, group_default(broker, config) if given is None else given)
         if synonym is None:
             synonyms = [ConfigSynonym(config, key.default, DEFAULT_SOURCE)]
         else:
             synonyms = sources.synonyms(synonym)
         if given is not None:
             synonyms.insert(0, ConfigSynonym(config, value, GROUP_SOURCE))
-        entries.append(_entry(config, key, value, synonyms))
+        entries.append(_config_entry(config, key, value, synonyms))
     return entries
 
 
@@ -149,9 +149,11 @@ def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry
     overrides = image.configs.get((CLIENT_METRICS_RESOURCE, name), {})
     entries = []
     for config, key in CLIENT_METRICS_KEYS.items():
-        value = _shown(key, overrides.get(config, key.default))
+        value = _format_value(key, overrides.get(config, key.default))
         synonyms = [ConfigSynonym(config, value, CLIENT_METRICS_SOURCE)]
-        entries.append(_entry(config, key, value, synonyms if config in overrides else []))
+        entries.append(
+            _config_entry(config, key, value, synonyms if config in overrides else [])
+        )
     return entries
 
 
@@ -163,11 +165,13 @@ def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
     for name, key in BROKER_KEYS.items():
         if key.internal and name not in config.explicit:
             continue
-        value = None if key.sensitive else _shown(key, config.text(name))
+        value = None if key.sensitive else _format_value(key, config.text(name))
         synonyms = sources.synonyms(name, sensitive=key.sensitive)
-        entries.append(_entry(name, key, value, synonyms))
+        entries.append(_config_entry(name, key, value, synonyms))
     given = dict.fromkeys((*config.explicit, *sources.dynamic))
-    entries += [_other_entry(name, sources) for name in given if name not in BROKER_KEYS]
+    entries += [
+        _nonstandard_config_entry(name, sources) for name in given if name not in BROKER_KEYS
+    ]
     return entries
 
 
@@ -178,7 +182,7 @@ def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
     for name, text in image.configs.get((BROKER_RESOURCE, ""), {}).items():
         key = BROKER_KEYS.get(name)
         if key is None:
-            entries.append(_other_entry(name, sources))
+            entries.append(_nonstandard_config_entry(name, sources))
             continue
         synonyms = [
             synonym
@@ -186,11 +190,11 @@ def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
             if synonym.source == DYNAMIC_DEFAULT_SOURCE
         ]
         value = None if key.sensitive else text
-        entries.append(_entry(name, key, value, synonyms))
+        entries.append(_config_entry(name, key, value, synonyms))
     return entries
 
 
-def _entry(
+def _config_entry(
     name: str, key: ConfigKey, value: str | None, synonyms: list[ConfigSynonym]
 ) -> ConfigEntry:
     return ConfigEntry(
@@ -204,7 +208,7 @@ def _entry(
     )
 
 
-def _other_entry(name: str, sources: _Sources) -> ConfigEntry:
+def _nonstandard_config_entry(name: str, sources: _Sources) -> ConfigEntry:
     """Return the entry of a config that is not in `BROKER_KEYS`.
 
     Like Kafka, hide the value of an unknown config, which may be a secret.
@@ -215,10 +219,12 @@ def _other_entry(name: str, sources: _Sources) -> ConfigEntry:
         source = synonyms[0].source if synonyms else DEFAULT_SOURCE
         return ConfigEntry(name, None, True, source, True, tuple(synonyms), ConfigType.UNKNOWN)
     value = synonyms[0].value if synonyms else None
-    return replace(_entry(name, key, value, synonyms), read_only=name not in DYNAMIC_KEYS)
+    return replace(
+        _config_entry(name, key, value, synonyms), read_only=name not in DYNAMIC_KEYS
+    )
 
 
-def _shown(key: ConfigKey, text: str | None) -> str | None:
+def _format_value(key: ConfigKey, text: str | None) -> str | None:
     """Return `text` as Kafka prints the parsed value."""
     if text is None or text == key.default:
         return text

@@ -22,7 +22,11 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
-from minikafka.core.metadata.leadership import all_partitions, change_in, is_unclean
+from minikafka.core.metadata.leadership import (
+    all_partitions,
+    change_partition_in_image,
+    is_unclean,
+)
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 ELECTIONS_MAX = 1000
@@ -39,7 +43,7 @@ class ElectionCounts(Struct):
     unclean: int = 0
     from_elr: int = 0
 
-    def note(self, image: MetadataImage, records: Iterable[MetadataRecord]) -> None:
+    def count_elections(self, image: MetadataImage, records: Iterable[MetadataRecord]) -> None:
         """Count such elections in the records that follow `image`."""
         changed: dict[tuple[TopicId, int], PartitionChanged] = {}
         for record in records:
@@ -80,7 +84,7 @@ class ElectionTimer:
         """Start an interval now."""
         self.due_ms = now_ms + self._interval_ms
 
-    def elections(self, image: MetadataImage, now_ms: int) -> list[PartitionChanged]:
+    def run_if_due(self, image: MetadataImage, now_ms: int) -> list[PartitionChanged]:
         """Return the elections if they are due; otherwise an empty list."""
         due = self.due_ms is not None and now_ms >= self.due_ms
         if due or self.due_ms is None:
@@ -141,9 +145,11 @@ def _elect(
             ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such partition as {topic}-{number}"
         )
     preferred = election_type == ElectionType.PREFERRED
-    if not _is_needed(topic_image.partitions[number], preferred=preferred):
+    if not _needs_election(topic_image.partitions[number], preferred=preferred):
         raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
-    record = change_in(image, topic_image, number, unclean=not preferred, preferred=preferred)
+    record = change_partition_in_image(
+        image, topic_image, number, unclean=not preferred, preferred=preferred
+    )
     if record is not None:
         return record
     if preferred:
@@ -153,24 +159,26 @@ def _elect(
 
 def preferred_elections(image: MetadataImage) -> list[PartitionChanged]:
     """Return the elections of preferred leaders that are in sync and do not lead."""
-    return list(islice(_due(image, preferred=True), ELECTIONS_MAX))
+    return list(islice(_needed_elections(image, preferred=True), ELECTIONS_MAX))
 
 
 def unclean_elections(image: MetadataImage) -> list[PartitionChanged]:
     """Return the elections for partitions without a leader, if unclean elections are enabled."""
-    return list(islice(_due(image, preferred=False), ELECTIONS_MAX))
+    return list(islice(_needed_elections(image, preferred=False), ELECTIONS_MAX))
 
 
-def _due(image: MetadataImage, *, preferred: bool) -> Iterator[PartitionChanged]:
+def _needed_elections(image: MetadataImage, *, preferred: bool) -> Iterator[PartitionChanged]:
     for topic, number, state in all_partitions(image):
         allowed = preferred or image.topic_config(topic.name).unclean_leader_election_enable
-        if allowed and _is_needed(state, preferred=preferred):
-            record = change_in(image, topic, number, unclean=not preferred, preferred=preferred)
+        if allowed and _needs_election(state, preferred=preferred):
+            record = change_partition_in_image(
+                image, topic, number, unclean=not preferred, preferred=preferred
+            )
             if record is not None:
                 yield record
 
 
-def _is_needed(partition: PartitionImage, *, preferred: bool) -> bool:
+def _needs_election(partition: PartitionImage, *, preferred: bool) -> bool:
     if preferred:
         return partition.leader != partition.preferred_leader
     return not partition.has_leader

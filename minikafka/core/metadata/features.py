@@ -53,7 +53,7 @@ def update_features(
         KafkaError: INVALID_UPDATE_VERSION for the first invalid update; no feature changes.
     """
     for update in updates:
-        reason = _objection(image, update)
+        reason = _update_error(image, update)
         if reason is not None:
             raise KafkaError(
                 ErrorCode.INVALID_UPDATE_VERSION,
@@ -70,16 +70,16 @@ def update_features(
     return Decision(() if validate_only else tuple(records), None)
 
 
-def _objection(image: MetadataImage, update: FeatureUpdate) -> str | None:
+def _update_error(image: MetadataImage, update: FeatureUpdate) -> str | None:
     """Return Kafka's message for an invalid update, or None."""
     current = image.feature_level(update.name)
-    reason = _wrong_level(image, update, current)
+    reason = _level_error(image, update, current)
     if reason is not None:
         return f"Invalid update version {update.level} for feature {update.name}. {reason}"
-    return _metadata_loss(update, current) if update.name == METADATA_VERSION else None
+    return _lossy_downgrade_error(update, current) if update.name == METADATA_VERSION else None
 
 
-def _wrong_level(image: MetadataImage, update: FeatureUpdate, current: int) -> str | None:
+def _level_error(image: MetadataImage, update: FeatureUpdate, current: int) -> str | None:
     """Return the reason why a feature cannot have this level, or None."""
     if update.upgrade_type is UpgradeType.UNKNOWN:
         return "The controller does not support the given upgrade type."
@@ -94,10 +94,10 @@ def _wrong_level(image: MetadataImage, update: FeatureUpdate, current: int) -> s
         return f"{controller} only supports versions {supported.lowest}-{supported.highest}"
     if not supported.highest:
         return f"Feature {update.name} not found."
-    return _wrong_direction(update, current)
+    return _upgrade_type_error(update, current)
 
 
-def _wrong_direction(update: FeatureUpdate, current: int) -> str | None:
+def _upgrade_type_error(update: FeatureUpdate, current: int) -> str | None:
     """Return the reason why the level cannot go up or down in this way, or None."""
     is_upgrade = update.upgrade_type is UpgradeType.UPGRADE
     if update.level < current and is_upgrade:
@@ -112,7 +112,7 @@ def _wrong_direction(update: FeatureUpdate, current: int) -> str | None:
     return None
 
 
-def _metadata_loss(update: FeatureUpdate, current: int) -> str | None:
+def _lossy_downgrade_error(update: FeatureUpdate, current: int) -> str | None:
     """Return Kafka's message if metadata.version cannot go down to this level, or None."""
     if _LEVELS_WITH_NEW_METADATA.isdisjoint(range(update.level + 1, current + 1)):
         return None

@@ -109,7 +109,7 @@ class MetadataImage(MetadataContent, frozen=True):
         )
         return image, delta
 
-    def everything(self) -> MetadataDelta:
+    def full_delta(self) -> MetadataDelta:
         """Return the changes from an empty image to this one."""
         return MetadataDelta(
             topics_created=tuple(self.topics),

@@ -110,7 +110,7 @@ class ImageBuilder:
     def finish(self) -> MetadataDelta:
         """Complete the changed topics, and return the changes."""
         if self._touched:
-            topics = self._topic_map()
+            topics = self._mutable_topics()
             for topic in self._touched.values():
                 topics[topic.name] = TopicImage(
                     topic.name, topic.topic_id, tuple(topic.partitions)
@@ -118,7 +118,7 @@ class ImageBuilder:
         if self._acls_changed:
             from minikafka.core.security.acl import AclIndex
 
-            self.acls = (self.acls or AclIndex()).changed(self._acls_changed) or None
+            self.acls = (self.acls or AclIndex()).with_changes(self._acls_changed) or None
         return MetadataDelta(
             topics_created=tuple(self._created),
             topics_removed=tuple(self._removed),
@@ -129,71 +129,71 @@ class ImageBuilder:
 
     # brokers
 
-    def _broker_map(self) -> dict[BrokerId, BrokerImage]:
+    def _mutable_brokers(self) -> dict[BrokerId, BrokerImage]:
         if self._new_brokers is None:
             self._new_brokers = self.brokers = dict(self.brokers)
         return self._new_brokers
 
     def _on_registered(self, record: BrokerRegistered) -> None:
-        self._broker_map()[record.broker_id] = BrokerImage(**asdict(record))
+        self._mutable_brokers()[record.broker_id] = BrokerImage(**asdict(record))
         self._brokers_changed[record.broker_id] = None
 
     def _on_listener(self, record: ListenerRegistered) -> None:
-        broker = self._broker(record.broker_id, record.broker_epoch)
+        broker = self._broker_for_update(record.broker_id, record.broker_epoch)
         listener = AdvertisedListener(record.name, record.host, record.port)
         listeners = (*broker.listeners, listener)
-        self._broker_map()[record.broker_id] = replace(broker, listeners=listeners)
+        self._mutable_brokers()[record.broker_id] = replace(broker, listeners=listeners)
 
-    def _broker(self, broker_id: BrokerId, broker_epoch: int) -> BrokerImage:
-        broker = self._broker_map().get(broker_id)
+    def _broker_for_update(self, broker_id: BrokerId, broker_epoch: int) -> BrokerImage:
+        broker = self._mutable_brokers().get(broker_id)
         if broker is None or broker.broker_epoch != broker_epoch:
             raise BrokerBug(f"no broker {broker_id} with epoch {broker_epoch}")
         self._brokers_changed[broker_id] = None
         return broker
 
     def _on_fenced(self, record: BrokerFenced) -> None:
-        broker = self._broker(record.broker_id, record.broker_epoch)
-        self._broker_map()[record.broker_id] = replace(broker, fenced=True)
+        broker = self._broker_for_update(record.broker_id, record.broker_epoch)
+        self._mutable_brokers()[record.broker_id] = replace(broker, fenced=True)
 
     def _on_unfenced(self, record: BrokerUnfenced) -> None:
-        broker = self._broker(record.broker_id, record.broker_epoch)
-        self._broker_map()[record.broker_id] = replace(
+        broker = self._broker_for_update(record.broker_id, record.broker_epoch)
+        self._mutable_brokers()[record.broker_id] = replace(
             broker, fenced=False, in_controlled_shutdown=False
         )
 
     def _on_shutting_down(self, record: BrokerShuttingDown) -> None:
-        broker = self._broker(record.broker_id, record.broker_epoch)
-        self._broker_map()[record.broker_id] = replace(broker, in_controlled_shutdown=True)
+        broker = self._broker_for_update(record.broker_id, record.broker_epoch)
+        self._mutable_brokers()[record.broker_id] = replace(broker, in_controlled_shutdown=True)
 
     def _on_unregistered(self, record: BrokerUnregistered) -> None:
-        self._broker(record.broker_id, record.broker_epoch)
-        del self._broker_map()[record.broker_id]
+        self._broker_for_update(record.broker_id, record.broker_epoch)
+        del self._mutable_brokers()[record.broker_id]
 
     # topics and partitions
 
-    def _topic_map(self) -> dict[str, TopicImage]:
+    def _mutable_topics(self) -> dict[str, TopicImage]:
         if self._new_topics is None:
             self._new_topics = self.topics = dict(self.topics)
         return self._new_topics
 
-    def _name_map(self) -> dict[TopicId, str]:
+    def _mutable_topic_names(self) -> dict[TopicId, str]:
         if self._new_names is None:
             self._new_names = self.topic_names = dict(self.topic_names)
         return self._new_names
 
-    def _topic(self, topic_id: TopicId) -> _Topic:
+    def _topic_for_update(self, topic_id: TopicId) -> _Topic:
         topic = self._touched.get(topic_id)
         if topic is None:
             name = self.topic_names.get(topic_id)
             if name is None:
                 raise BrokerBug(f"no topic with id {topic_id}")
-            topic = _Topic(name, topic_id, list(self._topic_map()[name].partitions))
+            topic = _Topic(name, topic_id, list(self._mutable_topics()[name].partitions))
             self._touched[topic_id] = topic
         return topic
 
     def _on_topic_created(self, record: TopicCreated) -> None:
-        topics = self._topic_map()
-        names = self._name_map()
+        topics = self._mutable_topics()
+        names = self._mutable_topic_names()
         if record.topic in topics or record.topic_id in names:
             raise BrokerBug(f"topic {record.topic} ({record.topic_id}) already exists")
         # Reserves the name; `finish` adds the partitions.
@@ -203,12 +203,12 @@ class ImageBuilder:
         self._created[record.topic] = None
 
     def _on_topic_removed(self, record: TopicRemoved) -> None:
-        topic = self._topic(record.topic_id)
+        topic = self._topic_for_update(record.topic_id)
         del self._touched[record.topic_id]
-        del self._topic_map()[topic.name]
-        del self._name_map()[record.topic_id]
+        del self._mutable_topics()[topic.name]
+        del self._mutable_topic_names()[record.topic_id]
         if (TOPIC_RESOURCE, topic.name) in self.configs:
-            del self._config_map()[TOPIC_RESOURCE, topic.name]
+            del self._mutable_configs()[TOPIC_RESOURCE, topic.name]
         for number in range(len(topic.partitions)):
             self._partitions_changed.pop(TopicPartition(topic.name, number), None)
         if topic.name in self._created:
@@ -217,14 +217,14 @@ class ImageBuilder:
             self._removed[topic.name, topic.topic_id] = None
 
     def _on_partition_created(self, record: PartitionCreated) -> None:
-        topic = self._topic(record.topic_id)
+        topic = self._topic_for_update(record.topic_id)
         if record.partition != len(topic.partitions):
             raise BrokerBug(f"{topic.name}-{record.partition} is not the next partition")
         topic.partitions.append(PartitionImage(*_partition_fields(record)))
         self._partitions_changed[TopicPartition(topic.name, record.partition)] = None
 
     def _on_partition_changed(self, record: PartitionChanged) -> None:
-        topic = self._topic(record.topic_id)
+        topic = self._topic_for_update(record.topic_id)
         if not 0 <= record.partition < len(topic.partitions):
             raise BrokerBug(f"no partition {topic.name}-{record.partition}")
         old = topic.partitions[record.partition]
@@ -242,14 +242,14 @@ class ImageBuilder:
 
     # configs, producer ids and features
 
-    def _config_map(self) -> dict[ResourceKey, Mapping[str, str]]:
+    def _mutable_configs(self) -> dict[ResourceKey, Mapping[str, str]]:
         if self._new_configs is None:
             self._new_configs = self.configs = dict(self.configs)
         return self._new_configs
 
     def _on_config_changed(self, record: ConfigChanged) -> None:
         key = (record.resource_type, record.resource_name)
-        _set_value(self._config_map(), key, record.name, record.value)
+        _set_value(self._mutable_configs(), key, record.name, record.value)
         self._configs_changed[key] = None
 
     def _on_producer_ids(self, record: ProducerIdsAllocated) -> None:

@@ -193,10 +193,10 @@ def change_partition(
         elr = ()
         last_known = ()
     state = _State(leader, isr, elr, recovering, last_known)
-    return _changed(topic_id, number, partition, target, state)
+    return _partition_change_record(topic_id, number, partition, target, state)
 
 
-def _changed(
+def _partition_change_record(
     topic_id: TopicId, number: int, old: PartitionImage, target: PartitionImage, new: _State
 ) -> PartitionChanged | None:
     """Return the record that changes `old` to `new`, or None if they are equal.
@@ -232,7 +232,7 @@ def clear_elr(topic: TopicImage, number: int) -> PartitionChanged | None:
     """
     partition = topic.partitions[number]
     state = _State(partition.leader, partition.isr, (), partition.recovering, ())
-    return _changed(topic.topic_id, number, partition, partition, state)
+    return _partition_change_record(topic.topic_id, number, partition, partition, state)
 
 
 def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
@@ -242,7 +242,9 @@ def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> 
     return new_leader not in old.isr and new_leader not in old.elr
 
 
-def is_vouched_for(partition: PartitionImage, broker_id: BrokerId, *, has_elr: bool) -> bool:
+def has_all_committed_records(
+    partition: PartitionImage, broker_id: BrokerId, *, has_elr: bool
+) -> bool:
     """Return True if the state proves that a registered broker has all committed records.
 
     A broker leaves the ISR and the ELR when it registers without the files of its last clean
@@ -253,7 +255,7 @@ def is_vouched_for(partition: PartitionImage, broker_id: BrokerId, *, has_elr: b
     return is_member and (len(partition.isr) > 1 or (has_elr and not partition.recovering))
 
 
-def created_partition(
+def new_partition_record(
     topic_id: TopicId, number: int, replicas: tuple[BrokerId, ...], is_alive: IsAlive
 ) -> PartitionCreated | None:
     """Return the record of a new partition, led by its first live replica; None if none is alive."""
@@ -263,7 +265,7 @@ def created_partition(
     return PartitionCreated(topic_id, number, replicas, isr, isr[0], 0, 0)
 
 
-def change_in(
+def change_partition_in_image(
     image: MetadataImage,
     topic: TopicImage,
     number: int,
@@ -327,7 +329,9 @@ def fence_changes(
     for topic, number, state in all_partitions(image):
         if fenced_id in state.isr or (lost_records and fenced_id in state.elr):
             isr = tuple(replica for replica in state.isr if replica != fenced_id)
-            record = change_in(image, topic, number, isr, is_alive, unclean_shutdown=ineligible)
+            record = change_partition_in_image(
+                image, topic, number, isr, is_alive, unclean_shutdown=ineligible
+            )
             if record is not None:
                 records.append(record)
     return records
@@ -347,7 +351,7 @@ def unfence_changes(image: MetadataImage, unfenced_id: BrokerId) -> list[Partiti
         for topic, number, state in all_partitions(image)
         if not state.has_leader
         and unfenced_id in state.replicas
-        and (record := change_in(image, topic, number, is_alive=is_alive))
+        and (record := change_partition_in_image(image, topic, number, is_alive=is_alive))
     ]
 
 

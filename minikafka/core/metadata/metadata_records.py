@@ -258,14 +258,15 @@ MetadataRecord: TypeAlias = (
 _TYPES: tuple[type[MetadataRecord], ...] = get_args(MetadataRecord)
 
 
-def _getter(record_type: type[MetadataRecord]) -> Callable[[Any], Any]:
+def _field_values_getter(record_type: type[MetadataRecord]) -> Callable[[Any], Any]:
     names = record_type.__struct_fields__
     get = attrgetter(*names)
     return get if len(names) > 1 else lambda record: (get(record),)
 
 
 _ENCODERS = {
-    record_type: (number, _getter(record_type)) for number, record_type in enumerate(_TYPES)
+    record_type: (number, _field_values_getter(record_type))
+    for number, record_type in enumerate(_TYPES)
 }
 _UUID_FIELDS = {
     record_type: tuple(

@@ -26,7 +26,7 @@ class _Ring:
         self._taken = 0
         self._round = 0
 
-    def take(self, current_round: int) -> BrokerId | None:
+    def next_broker(self, current_round: int) -> BrokerId | None:
         """Return the next broker of this round, or None after the last one."""
         if not self._brokers:
             return None
@@ -53,9 +53,9 @@ class _Rack:
             [item.broker_id for item in brokers if not item.fenced], generator
         )
 
-    def take(self, current_round: int) -> BrokerId | None:
-        broker = self.unfenced.take(current_round)
-        return self.fenced.take(current_round) if broker is None else broker
+    def next_broker(self, current_round: int) -> BrokerId | None:
+        broker = self.unfenced.next_broker(current_round)
+        return self.fenced.next_broker(current_round) if broker is None else broker
 
 
 class _Placer:
@@ -89,7 +89,7 @@ class _Placer:
             if index == leader_rack:
                 leader_rack = -1  # skip it only once
             else:
-                broker = self._racks[index].take(self._round)
+                broker = self._racks[index].next_broker(self._round)
                 if broker is not None:
                     replicas.append(broker)
             index = (index + 1) % len(self._racks)
@@ -100,13 +100,13 @@ class _Placer:
     def _take_leader(self) -> tuple[int, BrokerId]:
         index = self._start
         while True:
-            broker = self._racks[index].unfenced.take(self._round)
+            broker = self._racks[index].unfenced.next_broker(self._round)
             if broker is not None:
                 return index, broker
             index = (index + 1) % len(self._racks)
 
 
-def place(
+def place_replicas(
     brokers: Iterable[BrokerImage],
     partition_count: int,
     replication_factor: int,
@@ -127,16 +127,16 @@ def place(
     usable = [broker for broker in brokers if broker.fenced or broker.active]
     usable.sort(key=lambda broker: broker.broker_id)
     if replication_factor <= 0:
-        raise _refusal(
+        raise _replication_factor_error(
             f"Invalid replication factor {replication_factor}: the replication factor must be "
             "positive."
         )
     if all(broker.fenced for broker in usable):
-        raise _refusal(
+        raise _replication_factor_error(
             "All brokers are currently fenced, or have all their log directories cordoned."
         )
     if replication_factor > len(usable):
-        raise _refusal(
+        raise _replication_factor_error(
             f"The target replication factor of {replication_factor} cannot be reached because "
             f"only {len(usable)} broker(s) are registered or some brokers have all their log "
             "directories cordoned."
@@ -145,5 +145,5 @@ def place(
     return [placer.next_replicas(replication_factor) for _ in range(partition_count)]
 
 
-def _refusal(message: str) -> KafkaError:
+def _replication_factor_error(message: str) -> KafkaError:
     return KafkaError(ErrorCode.INVALID_REPLICATION_FACTOR, message)

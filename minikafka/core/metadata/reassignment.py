@@ -17,14 +17,14 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.assignments import (
     Assignment,
-    bad_assignment,
+    begin_reassignment,
     check_replicas,
-    reassigned,
-    reverted,
+    invalid_assignment_error,
+    revert_reassignment,
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
-from minikafka.core.metadata.leadership import all_partitions, change_in
+from minikafka.core.metadata.leadership import all_partitions, change_partition_in_image
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
 
@@ -79,7 +79,9 @@ def alter_reassignments(
         # If a partition is named twice, the second change must see the result of the first.
         seen = image if not before else image.apply(before, image.offset)[0]
         try:
-            record = _altered(seen, move, allow_factor_change=command.allow_factor_change)
+            record = _alter_reassignment(
+                seen, move, allow_factor_change=command.allow_factor_change
+            )
         except KafkaError as error:
             results.append(
                 MovedPartition(move.topic, move.partition, error.code, error.message)
@@ -92,7 +94,7 @@ def alter_reassignments(
     return Decision(tuple(records), tuple(results))
 
 
-def _altered(
+def _alter_reassignment(
     image: MetadataImage, move: Reassignment, *, allow_factor_change: bool
 ) -> PartitionChanged | None:
     topic = image.topics.get(move.topic)
@@ -107,37 +109,39 @@ def _altered(
         )
     partition = topic.partitions[move.partition]
     if move.replicas is None:
-        return _cancelled(image, topic, move.partition, partition)
+        return _cancel_reassignment(image, topic, move.partition, partition)
     check_replicas(image, move.replicas)
     if not allow_factor_change:
-        _check_factor(partition, move.replicas)
-    assignment = reassigned(partition, move.replicas)
-    return change_in(image, topic, move.partition, unclean=False, assignment=assignment)
+        _check_replication_factor(partition, move.replicas)
+    assignment = begin_reassignment(partition, move.replicas)
+    return change_partition_in_image(
+        image, topic, move.partition, unclean=False, assignment=assignment
+    )
 
 
-def _cancelled(
+def _cancel_reassignment(
     image: MetadataImage, topic: TopicImage, number: int, partition: PartitionImage
 ) -> PartitionChanged | None:
     if not Assignment.of(partition).in_progress:
         raise KafkaError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
-    assignment, isr, is_unclean = reverted(partition)
+    assignment, isr, is_unclean = revert_reassignment(partition)
     unclean = image.topic_config(topic.name).unclean_leader_election_enable
     if is_unclean and not unclean:
-        raise bad_assignment(
+        raise invalid_assignment_error(
             f"Unable to revert partition assignment for {topic.name}:{number} because it would "
             "require an unclean leader election."
         )
     if is_unclean and not any(map(image.is_active, assignment.replicas)):
         # DIVERGENCE(revert-to-the-living): in Kafka a fenced replica becomes the ISR, without a
         # leader.
-        raise bad_assignment(
+        raise invalid_assignment_error(
             f"Unable to revert partition assignment for {topic.name}:{number} because none of "
             "its former replicas is alive."
         )
-    return change_in(image, topic, number, isr, assignment=assignment)
+    return change_partition_in_image(image, topic, number, isr, assignment=assignment)
 
 
-def _check_factor(partition: PartitionImage, target: tuple[BrokerId, ...]) -> None:
+def _check_replication_factor(partition: PartitionImage, target: tuple[BrokerId, ...]) -> None:
     """Raise KafkaError unless `target` keeps the replication factor."""
     present = sum(replica not in partition.removing for replica in partition.replicas)
     if present != len(target):

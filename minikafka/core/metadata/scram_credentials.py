@@ -82,7 +82,7 @@ def alter_scram_credentials(
                     ErrorCode.DUPLICATE_RESOURCE,
                     "A user credential cannot be altered twice in the same request",
                 )
-            changes[change.user] = _change(image, change)
+            changes[change.user] = _credential_change_record(image, change)
         except KafkaError as error:
             refused[change.user] = error
     results = [ScramUser(user) for user in changes]
@@ -90,7 +90,9 @@ def alter_scram_credentials(
     return Decision(tuple(changes.values()), tuple(results))
 
 
-def _change(image: MetadataImage, change: ScramDeletion | ScramUpsertion) -> MetadataRecord:
+def _credential_change_record(
+    image: MetadataImage, change: ScramDeletion | ScramUpsertion
+) -> MetadataRecord:
     """Return the record of one change; raise KafkaError if it is invalid."""
     user = change.user
     mechanism = change.mechanism
@@ -109,11 +111,13 @@ def _change(image: MetadataImage, change: ScramDeletion | ScramUpsertion) -> Met
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Too few iterations")
     if change.iterations > ITERATIONS_MAX:
         raise KafkaError(ErrorCode.UNACCEPTABLE_CREDENTIAL, "Too many iterations")
-    credential = _credential(mechanism, change.salted_password, change.salt, change.iterations)
+    credential = _derive_credential(
+        mechanism, change.salted_password, change.salt, change.iterations
+    )
     return ScramCredentialSet(user, mechanism, *astuple(credential))
 
 
-def _credential(
+def _derive_credential(
     mechanism: int, salted_password: bytes, salt: bytes, iterations: int
 ) -> ScramCredential:
     name = _HASHES[mechanism]
@@ -131,7 +135,7 @@ def scram_credential(
 ) -> ScramCredential:
     """Return the credential for a password; `mechanism` is Kafka's number."""
     salted = hashlib.pbkdf2_hmac(_HASHES[mechanism], password, salt, iterations)
-    return _credential(mechanism, salted, salt, iterations)
+    return _derive_credential(mechanism, salted, salt, iterations)
 
 
 def describe_scram_credentials(image: MetadataImage, users: Sequence[str]) -> list[ScramUser]:
@@ -142,12 +146,12 @@ def describe_scram_credentials(image: MetadataImage, users: Sequence[str]) -> li
     if not users:
         return [ScramUser(user, iterations=iterations) for user, iterations in by_user.items()]
     return [
-        _described(user, by_user.get(user), is_repeated=users.count(user) > 1)
+        _describe_user(user, by_user.get(user), is_repeated=users.count(user) > 1)
         for user in dict.fromkeys(users)
     ]
 
 
-def _described(
+def _describe_user(
     user: str, iterations: Mapping[int, int] | None, *, is_repeated: bool
 ) -> ScramUser:
     if is_repeated:

@@ -38,9 +38,9 @@ def image_records(image: MetadataImage) -> list[MetadataRecord]:
     """Return the records that turn an empty image into `image`, except for its offset."""
     records: list[MetadataRecord] = []
     for broker in image.brokers.values():
-        records += _of_broker(broker)
+        records += _broker_records(broker)
     for topic in image.topics.values():
-        records += _of_topic(topic)
+        records += _topic_records(topic)
     for (resource_type, resource_name), values in image.configs.items():
         records += [
             ConfigChanged(resource_type, resource_name, name, value)
@@ -63,7 +63,7 @@ def image_records(image: MetadataImage) -> list[MetadataRecord]:
     return records
 
 
-def _of_broker(broker: BrokerImage) -> list[MetadataRecord]:
+def _broker_records(broker: BrokerImage) -> list[MetadataRecord]:
     fields = (getattr(broker, name) for name in BrokerRegistered.__struct_fields__)
     records: list[MetadataRecord] = [BrokerRegistered(*fields)]
     records += listener_records(broker.broker_id, broker.broker_epoch, broker.listeners)
@@ -72,7 +72,7 @@ def _of_broker(broker: BrokerImage) -> list[MetadataRecord]:
     return records
 
 
-def _of_topic(topic: TopicImage) -> list[MetadataRecord]:
+def _topic_records(topic: TopicImage) -> list[MetadataRecord]:
     partitions = [
         PartitionCreated(topic.topic_id, number, **asdict(partition))
         for number, partition in enumerate(topic.partitions)
@@ -80,7 +80,7 @@ def _of_topic(topic: TopicImage) -> list[MetadataRecord]:
     return [TopicCreated(topic.name, topic.topic_id), *partitions]
 
 
-def difference(old: MetadataImage, new: MetadataImage) -> MetadataDelta:
+def delta_between(old: MetadataImage, new: MetadataImage) -> MetadataDelta:
     """Return the changes from `old` to `new`.
 
     A topic that was deleted and created again is in both lists, as in any delta.
@@ -109,11 +109,11 @@ def difference(old: MetadataImage, new: MetadataImage) -> MetadataDelta:
         topics_created=tuple(created),
         topics_removed=tuple((topic.name, topic.topic_id) for topic in removed),
         partitions_changed=tuple(changed),
-        brokers_changed=tuple(_changed(old.brokers, new.brokers)),
-        configs_changed=tuple(_changed(old.configs, new.configs)),
+        brokers_changed=tuple(_changed_keys(old.brokers, new.brokers)),
+        configs_changed=tuple(_changed_keys(old.configs, new.configs)),
     )
 
 
-def _changed(old: Mapping[K, V], new: Mapping[K, V]) -> list[K]:
+def _changed_keys(old: Mapping[K, V], new: Mapping[K, V]) -> list[K]:
     gone = [key for key in old if key not in new]
     return [key for key, value in new.items() if old.get(key) != value] + gone

@@ -16,7 +16,7 @@ from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
 from minikafka.core.base.seeds import Generator
-from minikafka.core.metadata.assignments import bad_assignment, check_replicas
+from minikafka.core.metadata.assignments import check_replicas, invalid_assignment_error
 from minikafka.core.metadata.configs import check_topic_configs
 from minikafka.core.metadata.controller_commands import (
     Charge,
@@ -31,7 +31,7 @@ from minikafka.core.metadata.controller_commands import (
 from minikafka.core.metadata.describe import effective_topic_configs
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import TOPIC_RESOURCE
-from minikafka.core.metadata.leadership import created_partition
+from minikafka.core.metadata.leadership import new_partition_record
 from minikafka.core.metadata.metadata_records import (
     ConfigChanged,
     MetadataRecord,
@@ -39,7 +39,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.core.metadata.names import check_topic_name, collision_key
-from minikafka.core.metadata.placement import place
+from minikafka.core.metadata.placement import place_replicas
 
 PARTITIONS_PER_REQUEST_MAX = 10_000
 
@@ -63,7 +63,7 @@ def create_topics(
     """
     counts = Counter(topic.name for topic in command.topics)
     default = image.static_config.num_partitions
-    _check_total(
+    _check_partitions_per_request(
         (
             len(topic.assignments)
             or (default if topic.num_partitions == -1 else topic.num_partitions)
@@ -107,9 +107,9 @@ def _create_topic(
     check_topic_configs(image.broker_config(), overrides)
     topic_id = new_id()
     if topic.assignments:
-        partitions = _assigned(image, topic, topic_id)
+        partitions = _manually_assigned_partitions(image, topic, topic_id)
     else:
-        partitions = _placed(image, topic, topic_id, placement)
+        partitions = _place_partitions(image, topic, topic_id, placement)
     records: list[MetadataRecord] = [TopicCreated(topic.name, topic_id)]
     records += [
         ConfigChanged(TOPIC_RESOURCE, topic.name, name, value)
@@ -155,7 +155,7 @@ def _creation_configs(topic: NewTopic) -> dict[str, str]:
     return {name: value for name, value in topic.configs if value is not None}
 
 
-def _placed(
+def _place_partitions(
     image: MetadataImage, topic: NewTopic, topic_id: TopicId, generator: Generator
 ) -> list[PartitionCreated]:
     """Return partitions with replicas that the controller chose."""
@@ -177,15 +177,15 @@ def _placed(
         else topic.replication_factor
     )
     try:
-        placed = place(image.brokers.values(), count, factor, generator)
+        placed = place_replicas(image.brokers.values(), count, factor, generator)
     except KafkaError as error:
         raise KafkaError(
             error.code, f"Unable to replicate the partition {factor} time(s): {error.message}"
         ) from error
-    return _partitions(image, topic_id, 0, placed)
+    return _partition_records(image, topic_id, 0, placed)
 
 
-def _assigned(
+def _manually_assigned_partitions(
     image: MetadataImage, topic: NewTopic, topic_id: TopicId
 ) -> list[PartitionCreated]:
     """Return partitions with the replicas that the client chose."""
@@ -201,15 +201,19 @@ def _assigned(
     factor: int | None = None
     for number, replicas in topic.assignments:
         if number in wanted:
-            raise bad_assignment(
+            raise invalid_assignment_error(
                 f"Found multiple manual partition assignments for partition {number}"
             )
         _check_assignment(image, number, replicas, factor)
         factor = len(replicas)
         wanted[number] = replicas
     if any(number not in wanted for number in range(len(wanted))):
-        raise bad_assignment("partitions should be a consecutive 0-based integer sequence")
-    return _partitions(image, topic_id, 0, [wanted[number] for number in range(len(wanted))])
+        raise invalid_assignment_error(
+            "partitions should be a consecutive 0-based integer sequence"
+        )
+    return _partition_records(
+        image, topic_id, 0, [wanted[number] for number in range(len(wanted))]
+    )
 
 
 def _check_assignment(
@@ -218,19 +222,19 @@ def _check_assignment(
     """Raise KafkaError INVALID_REPLICA_ASSIGNMENT if the replicas are invalid for the partition."""
     check_replicas(image, replicas)
     if factor is not None and len(replicas) != factor:
-        raise bad_assignment(
+        raise invalid_assignment_error(
             f"The manual partition assignment includes a partition with {len(replicas)} "
             "replica(s), but this is not consistent with previous partitions, which have "
             f"{factor} replica(s)."
         )
     if not any(image.is_active(broker_id) for broker_id in replicas):
-        raise bad_assignment(
+        raise invalid_assignment_error(
             f"All brokers specified in the manual partition assignment for partition {number} "
             "are fenced or in controlled shutdown."
         )
 
 
-def _partitions(
+def _partition_records(
     image: MetadataImage,
     topic_id: TopicId,
     first: int,
@@ -238,7 +242,7 @@ def _partitions(
 ) -> list[PartitionCreated]:
     records = []
     for number, replicas in enumerate(placed, first):
-        record = created_partition(topic_id, number, replicas, image.is_active)
+        record = new_partition_record(topic_id, number, replicas, image.is_active)
         if record is None:
             raise KafkaError(
                 ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -266,7 +270,7 @@ def create_partitions(
         KafkaError: POLICY_VIOLATION, the request is for too many partitions.
     """
     counts = Counter(topic.name for topic in command.topics)
-    _check_total(
+    _check_partitions_per_request(
         (
             topic.count - len(image.topics[topic.name].partitions)
             for topic in command.topics
@@ -284,7 +288,7 @@ def create_partitions(
         if counts[topic.name] > 1:
             continue
         try:
-            created = _grow(image, topic, placement)
+            created = _add_partitions(image, topic, placement)
             charge(len(created))
         except KafkaError as error:
             results.append(NewPartitionsResult(topic.name, error.code, error.message))
@@ -294,7 +298,7 @@ def create_partitions(
     return Decision(() if command.validate_only else tuple(records), tuple(results))
 
 
-def _grow(
+def _add_partitions(
     image: MetadataImage, wanted: NewPartitions, placement: Generator
 ) -> list[PartitionCreated]:
     """Return the records of a topic's new partitions; raises KafkaError if the request is invalid."""
@@ -315,21 +319,21 @@ def _grow(
     additional = wanted.count - present
     factor = len(topic.partitions[0].replicas)
     if wanted.assignments is None:
-        placed: Sequence[tuple[BrokerId, ...]] = place(
+        placed: Sequence[tuple[BrokerId, ...]] = place_replicas(
             image.brokers.values(), additional, factor, placement
         )
-        return _partitions(image, topic.topic_id, present, placed)
+        return _partition_records(image, topic.topic_id, present, placed)
     if len(wanted.assignments) != additional:
-        raise bad_assignment(
+        raise invalid_assignment_error(
             f"Attempted to add {additional} additional partition(s), but only "
             f"{len(wanted.assignments)} assignment(s) were specified."
         )
     for number, replicas in enumerate(wanted.assignments, present):
         _check_assignment(image, number, replicas, factor)
-    return _partitions(image, topic.topic_id, present, wanted.assignments)
+    return _partition_records(image, topic.topic_id, present, wanted.assignments)
 
 
-def _check_total(partitions: Iterable[int], message: str) -> None:
+def _check_partitions_per_request(partitions: Iterable[int], message: str) -> None:
     """Reject a request as a whole; a typing error could otherwise take all memory."""
     if sum(max(0, count) for count in partitions) > PARTITIONS_PER_REQUEST_MAX:
         raise KafkaError(ErrorCode.POLICY_VIOLATION, message)

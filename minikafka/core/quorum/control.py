@@ -71,24 +71,28 @@ def leader_change_record(
     """Return the first record of a leader's epoch: LeaderChangeMessage version 0."""
     ids = [[(member,) for member in members] for members in (voters, granting_voters)]
     value = _LEADER_CHANGE.write((0, leader_id, *ids))
-    return _record(ControlType.LEADER_CHANGE, value, timestamp_ms)
+    return _control_record(ControlType.LEADER_CHANGE, value, timestamp_ms)
 
 
 def kraft_version_record(version: int, timestamp_ms: int) -> DecodedRecord:
     """Return a record that sets kraft.version; from version 1 on, voters can change."""
-    return _record(ControlType.KRAFT_VERSION, _KRAFT_VERSION.write((0, version)), timestamp_ms)
+    return _control_record(
+        ControlType.KRAFT_VERSION, _KRAFT_VERSION.write((0, version)), timestamp_ms
+    )
 
 
 def voters_record(voters: VoterSet, timestamp_ms: int) -> DecodedRecord:
     """Return a record that makes `voters` the voters of the quorum."""
-    return _record(ControlType.KRAFT_VOTERS, _VOTERS.write((0, voters)), timestamp_ms)
+    return _control_record(ControlType.KRAFT_VOTERS, _VOTERS.write((0, voters)), timestamp_ms)
 
 
-def snapshot_mark(kind: ControlType, last_timestamp_ms: int) -> DecodedRecord:
+def snapshot_header_or_footer(kind: ControlType, last_timestamp_ms: int) -> DecodedRecord:
     """Return the header or footer of a snapshot."""
     if kind is ControlType.SNAPSHOT_HEADER:
-        return _record(kind, _SNAPSHOT_HEADER.write((0, last_timestamp_ms)), last_timestamp_ms)
-    return _record(kind, _SNAPSHOT_FOOTER.write((0,)), last_timestamp_ms)
+        return _control_record(
+            kind, _SNAPSHOT_HEADER.write((0, last_timestamp_ms)), last_timestamp_ms
+        )
+    return _control_record(kind, _SNAPSHOT_FOOTER.write((0,)), last_timestamp_ms)
 
 
 def control_types(batch: Batch) -> list[int]:
@@ -119,5 +123,5 @@ def _decode_voters(data: bytes) -> VoterSet:
     return VoterSet(voters)
 
 
-def _record(kind: ControlType, value: bytes, timestamp_ms: int) -> DecodedRecord:
+def _control_record(kind: ControlType, value: bytes, timestamp_ms: int) -> DecodedRecord:
     return DecodedRecord(-1, timestamp_ms, _KEY.pack(0, kind), value)

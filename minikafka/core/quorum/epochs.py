@@ -123,7 +123,7 @@ class EpochKeeper:
     @property
     def is_voter(self) -> bool:
         """True if this node, with its disk, has a vote."""
-        return self.history.latest.holds(self.node_id, self.directory_id)
+        return self.history.latest.has_voter(self.node_id, self.directory_id)
 
     @property
     def last_epoch(self) -> int:
@@ -146,7 +146,7 @@ class EpochKeeper:
         return NO_LEADER if self.role in LEADER_UNKNOWN else self.state.leader_id
 
     @property
-    def hears_leader(self) -> bool:
+    def has_fetched_from_leader(self) -> bool:
         """True once the leader that this node follows has answered a fetch."""
         return self._heard_leader
 
@@ -228,8 +228,8 @@ class EpochKeeper:
         """Start a voter's election timeout, which is random so that candidates rarely tie."""
         timeout_ms = self._timing.election_timeout_ms
         self._deadline_ms = (
-            now_ms + timeout_ms + self._draw_ms(timeout_ms) if self.is_voter else None
+            now_ms + timeout_ms + self._random_delay_ms(timeout_ms) if self.is_voter else None
         )
 
-    def _draw_ms(self, limit_ms: int) -> int:
+    def _random_delay_ms(self, limit_ms: int) -> int:
         return self._draw(max(1, limit_ms))

@@ -89,7 +89,7 @@ class Leadership:
         self.tracker = CommitTracker(voters.ids, epoch_start_offset)
         self._voters = voters
         self._fetch_timeout_ms = fetch_timeout_ms
-        self.fetchers = {voter: FetcherState(fetch_ms=now_ms) for voter in self._others()}
+        self.fetchers = {voter: FetcherState(fetch_ms=now_ms) for voter in self._other_voters()}
         self._observers: dict[ReplicaKey, FetcherState] = {}
         self._reminded_ms = dict.fromkeys(self.fetchers, now_ms)
 
@@ -107,16 +107,16 @@ class Leadership:
         timestamp_ms: int,
     ) -> None:
         """Record that a replica has everything below `offset`; a voter has it durably."""
-        state = self._state(replica)
+        state = self._fetcher_state(replica)
         state.record_fetch(offset, leader_end, now_ms, timestamp_ms)
-        if self._voters.holds(*replica):
+        if self._voters.has_voter(*replica):
             self.tracker.record_end_offset(replica[0], offset)
 
     def record_snapshot_fetch(
         self, replica: ReplicaKey, now_ms: int, timestamp_ms: int
     ) -> None:
         """Record that a replica is alive while it fetches a snapshot."""
-        state = self._state(replica)
+        state = self._fetcher_state(replica)
         state.fetch_ms = now_ms
         state.fetch_timestamp_ms = timestamp_ms
 
@@ -125,9 +125,9 @@ class Leadership:
         state = self._observers.get(replica)
         return state is not None and state.caught_up_timestamp_ms >= 0
 
-    def _state(self, replica: ReplicaKey) -> FetcherState:
+    def _fetcher_state(self, replica: ReplicaKey) -> FetcherState:
         """Return the state of a replica; a voter's id with another disk is an observer."""
-        if self._voters.holds(*replica):
+        if self._voters.has_voter(*replica):
             return self.fetchers.setdefault(replica[0], FetcherState())
         return self._observers.setdefault(replica, FetcherState())
 
@@ -143,17 +143,23 @@ class Leadership:
         if not needed:
             return None
         times = sorted(
-            (self.fetchers[voter].fetch_ms for voter in self._others()), reverse=True
+            (self.fetchers[voter].fetch_ms for voter in self._other_voters()), reverse=True
         )
         return times[needed - 1] + self._fetch_timeout_ms * 3 // 2
 
     def reminder_deadline_ms(self) -> int | None:
         """Return when the next voter is due for `take_due_reminders`; None without other voters."""
-        return min((self._remind_ms(voter) for voter in self._others()), default=None)
+        return min(
+            (self._next_begin_epoch_ms(voter) for voter in self._other_voters()), default=None
+        )
 
     def take_due_reminders(self, now_ms: int) -> list[BrokerId]:
         """Return the voters that need another `SendBeginEpoch`; mark them as reminded."""
-        late = [voter for voter in self._others() if self._remind_ms(voter) <= now_ms]
+        late = [
+            voter
+            for voter in self._other_voters()
+            if self._next_begin_epoch_ms(voter) <= now_ms
+        ]
         for voter in late:
             self._reminded_ms[voter] = now_ms
         return late
@@ -161,7 +167,9 @@ class Leadership:
     def successors(self) -> tuple[BrokerId, ...]:
         """Return the other voters, the most complete log first."""
         ends = self.tracker.durable_end_offsets
-        return tuple(sorted(self._others(), key=lambda voter: (-ends.get(voter, 0), voter)))
+        return tuple(
+            sorted(self._other_voters(), key=lambda voter: (-ends.get(voter, 0), voter))
+        )
 
     def observers(self, now_ms: int) -> list[tuple[ReplicaKey, FetcherState]]:
         """Return the observers that have fetched within the last five minutes."""
@@ -180,7 +188,7 @@ class Leadership:
         former = self._voters
         self._voters = voters
         for voter in former:
-            if not voters.holds(voter.voter_id, voter.directory_id):
+            if not voters.has_voter(voter.voter_id, voter.directory_id):
                 self.fetchers.pop(voter.voter_id, None)
                 self._reminded_ms.pop(voter.voter_id, None)
                 self.tracker.forget(voter.voter_id)
@@ -198,9 +206,9 @@ class Leadership:
             self._reminded_ms[voter.voter_id] = now_ms
             self.tracker.record_end_offset(voter.voter_id, max(0, state.log_end_offset))
 
-    def _others(self) -> list[BrokerId]:
+    def _other_voters(self) -> list[BrokerId]:
         return [voter for voter in self.tracker.voters if voter != self.node_id]
 
-    def _remind_ms(self, voter: BrokerId) -> int:
+    def _next_begin_epoch_ms(self, voter: BrokerId) -> int:
         heard_ms = max(self.fetchers[voter].fetch_ms, self._reminded_ms[voter])
         return heard_ms + max(1, self._fetch_timeout_ms // 2)

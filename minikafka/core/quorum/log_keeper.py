@@ -41,7 +41,7 @@ class LogKeeper(EpochKeeper):
             log.advance_high_watermark(latest.end_offset)
         first = snapshots.earliest
         if first is not None:
-            self._restart_voters(first)
+            self._load_voters_from_snapshot(first)
         self._apply_voters_records(log.batches())
 
     def _append(self, batch: Batch, now_timestamp_ms: int) -> Offset:
@@ -83,7 +83,7 @@ class LogKeeper(EpochKeeper):
             if older != snapshot:
                 self.snapshots.delete(older)
         log.advance_high_watermark(snapshot.end_offset)
-        self._restart_voters(snapshot)
+        self._load_voters_from_snapshot(snapshot)
         self._effects += [
             SnapshotInstalled(snapshot),
             HighWatermarkAdvanced(log.high_watermark),
@@ -114,7 +114,7 @@ class LogKeeper(EpochKeeper):
             snapshots.delete(first)
             self.history.forget_below(second.end_offset)
 
-    def _restart_voters(self, snapshot: SnapshotId) -> None:
+    def _load_voters_from_snapshot(self, snapshot: SnapshotId) -> None:
         for batch in self.snapshots.batches(snapshot):
             for _, voters in voter_sets(batch):
                 self.history.restart(snapshot.end_offset - 1, voters)

@@ -24,13 +24,13 @@ class LogSurvey:
         self.ends: dict[BrokerId, LogEnd] = {}
         self._may_be_new = may_be_new
 
-    def awaited(self, voters: Iterable[BrokerId]) -> list[BrokerId]:
+    def awaited_voters(self, voters: Iterable[BrokerId]) -> list[BrokerId]:
         """Return the voters whose logs have to be known before an election."""
         if self._may_be_new and not any(end.offset for end in self.ends.values()):
             return []
         return [voter for voter in voters if voter not in self.ends]
 
-    def is_best(self, candidate: LogEnd, voters: Iterable[BrokerId]) -> bool:
+    def has_best_log(self, candidate: LogEnd, voters: Iterable[BrokerId]) -> bool:
         """Return True if no voter can have a better log than a candidate."""
         has_better = any(end.offset and end > candidate for end in self.ends.values())
-        return not has_better and not self.awaited(voters)
+        return not has_better and not self.awaited_voters(voters)

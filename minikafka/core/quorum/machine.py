@@ -108,7 +108,7 @@ class QuorumMachine(LeaderDuties):
             self._enter_later_epoch(request.epoch, now_ms)
         if self.survey is not None:
             self.survey.ends[request.candidate_id] = request.log_end
-        is_electable = request.epoch == self.epoch and self._is_best(request.log_end)
+        is_electable = request.epoch == self.epoch and self._has_best_log(request.log_end)
         granted = is_electable and may_grant(
             request,
             role=self.role,
@@ -146,7 +146,7 @@ class QuorumMachine(LeaderDuties):
             ballot.record_vote(voter, granted=answer.granted)
             if ballot.lost and self._deadline_ms is not None:
                 # The round cannot be won. A random pause makes another split vote unlikely.
-                again_ms = now_ms + self._draw_ms(self._timing.election_backoff_max_ms)
+                again_ms = now_ms + self._random_delay_ms(self._timing.election_backoff_max_ms)
                 self._deadline_ms = min(self._deadline_ms, again_ms)
             self._advance_if_won(now_ms, now_timestamp_ms)
         return self.take_effects()
@@ -178,7 +178,7 @@ class QuorumMachine(LeaderDuties):
             # From now on, this node grants the successors' pre-votes.
             self._heard_leader = False
             if self.node_id in preferred:
-                self._deadline_ms = self._succession_ms(preferred, now_ms)
+                self._deadline_ms = self._successor_election_deadline_ms(preferred, now_ms)
             else:
                 self._start_election_timer(now_ms)
         return self.take_effects()
@@ -192,7 +192,9 @@ class QuorumMachine(LeaderDuties):
         if self._remembers_leader and self.role is Role.FOLLOWER and self.is_voter:
             assert self._deadline_ms is not None
             others = [voter for voter in self.voters if voter != self.state.leader_id]
-            self._deadline_ms = min(self._deadline_ms, self._succession_ms(others, now_ms))
+            self._deadline_ms = min(
+                self._deadline_ms, self._successor_election_deadline_ms(others, now_ms)
+            )
 
     def on_fetch_response(
         self,
@@ -248,8 +250,8 @@ class QuorumMachine(LeaderDuties):
 
     # --- inside ---
 
-    def _is_best(self, candidate: LogEnd) -> bool:
-        return self.survey is None or self.survey.is_best(candidate, self.voters)
+    def _has_best_log(self, candidate: LogEnd) -> bool:
+        return self.survey is None or self.survey.has_best_log(candidate, self.voters)
 
     def _on_deadline(self, now_ms: int, now_timestamp_ms: int) -> None:
         role = self.role
@@ -270,9 +272,13 @@ class QuorumMachine(LeaderDuties):
             self._become_follower(now_ms)
         else:
             self._transition(Cause.ELECTION_OVER)
-            self._deadline_ms = now_ms + self._draw_ms(self._timing.election_backoff_max_ms)
+            self._deadline_ms = now_ms + self._random_delay_ms(
+                self._timing.election_backoff_max_ms
+            )
 
-    def _succession_ms(self, successors: Sequence[BrokerId], now_ms: int) -> int:
+    def _successor_election_deadline_ms(
+        self, successors: Sequence[BrokerId], now_ms: int
+    ) -> int:
         """Return when this node starts an election, so that the successors do so in turn."""
         step_ms = self._timing.election_backoff_max_ms // len(successors)
         return now_ms + successors.index(self.node_id) * step_ms
@@ -294,7 +300,7 @@ class QuorumMachine(LeaderDuties):
     def _advance_if_won(self, now_ms: int, now_timestamp_ms: int) -> None:
         """Act on a won round: pre-votes lead to an election, votes to leadership."""
         ballot = self._ballot
-        if ballot is None or not ballot.won or not self._is_best(self.log_end):
+        if ballot is None or not ballot.won or not self._has_best_log(self.log_end):
             return
         self._transition(Cause.MAJORITY_GRANTED)
         if ballot.request.pre_vote:

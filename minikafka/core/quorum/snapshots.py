@@ -30,7 +30,7 @@ from minikafka.core.quorum.control import (
     ControlType,
     control_batch,
     control_types,
-    snapshot_mark,
+    snapshot_header_or_footer,
 )
 from minikafka.core.records.batch import (
     HEADER_BYTES,
@@ -154,13 +154,15 @@ def snapshot_bytes(
         last_timestamp_ms: wall-clock time of the last batch that it covers.
         control: records to put after the header, such as the voters.
     """
-    header = snapshot_mark(ControlType.SNAPSHOT_HEADER, last_timestamp_ms)
+    header = snapshot_header_or_footer(ControlType.SNAPSHOT_HEADER, last_timestamp_ms)
     batches = [control_batch([header, *control])]
     for start in range(0, len(payloads), _BATCH_RECORDS):
         some = payloads[start : start + _BATCH_RECORDS]
         batches.append(payload_batch(some, last_timestamp_ms))
     batches.append(
-        control_batch([snapshot_mark(ControlType.SNAPSHOT_FOOTER, last_timestamp_ms)])
+        control_batch(
+            [snapshot_header_or_footer(ControlType.SNAPSHOT_FOOTER, last_timestamp_ms)]
+        )
     )
     offset = 0
     for batch in batches:

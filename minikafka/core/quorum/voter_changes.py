@@ -83,7 +83,7 @@ def check_can_add_voter(voters: VoterSet, voter: Voter) -> None:
 def add_voter(voters: VoterSet, voter: Voter) -> VoterSet:
     """Return the voters with a new one; raise KafkaError DUPLICATE_VOTER if its id is taken."""
     check_can_add_voter(voters, voter)
-    return voters.plus(voter)
+    return voters.with_voter(voter)
 
 
 def remove_voter(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) -> VoterSet:
@@ -93,21 +93,21 @@ def remove_voter(voters: VoterSet, voter_id: BrokerId, directory_id: uuid.UUID) 
         KafkaError: VOTER_NOT_FOUND, also if only the directory id differs; INVALID_REQUEST for
             the last voter.
     """
-    if not voters.holds(voter_id, directory_id):
+    if not voters.has_voter(voter_id, directory_id):
         raise KafkaError(
             ErrorCode.VOTER_NOT_FOUND,
             f"There is no voter {voter_id} with directory {directory_id}.",
         )
     if len(voters) == 1:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "The last voter cannot be removed.")
-    return voters.minus(voter_id)
+    return voters.without_voter(voter_id)
 
 
 def update_voter(voters: VoterSet, voter: Voter) -> VoterSet:
     """Return the voters with new endpoints of one; raise KafkaError VOTER_NOT_FOUND."""
-    if not voters.holds(voter.voter_id, voter.directory_id):
+    if not voters.has_voter(voter.voter_id, voter.directory_id):
         raise KafkaError(
             ErrorCode.VOTER_NOT_FOUND,
             f"There is no voter {voter.voter_id} with directory {voter.directory_id}.",
         )
-    return voters.plus(voter)
+    return voters.with_voter(voter)

@@ -86,16 +86,16 @@ class VoterSet:
         """Return the voter with this id, or None."""
         return self._by_id.get(voter_id)
 
-    def holds(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
+    def has_voter(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
         """Return True if a node with this disk has a vote."""
         voter = self._by_id.get(node_id)
         return voter is not None and voter.is_same(node_id, directory_id)
 
-    def plus(self, voter: Voter) -> VoterSet:
+    def with_voter(self, voter: Voter) -> VoterSet:
         """Return the voters with `voter`, which replaces one with the same id."""
         return VoterSet([*(other for other in self if other.voter_id != voter.voter_id), voter])
 
-    def minus(self, voter_id: BrokerId) -> VoterSet:
+    def without_voter(self, voter_id: BrokerId) -> VoterSet:
         """Return the voters without `voter_id`."""
         return VoterSet([other for other in self if other.voter_id != voter_id])
 
@@ -142,7 +142,7 @@ class VoterHistory:
         """Offset of the current voters' record; -1 for the initial voters."""
         return self._sets[-1][0]
 
-    def below(self, end_offset: Offset) -> VoterSet:
+    def voters_before(self, end_offset: Offset) -> VoterSet:
         """Return the voters as of an offset (exclusive)."""
         return [voters for offset, voters in self._sets if offset < end_offset][-1]
 

@@ -37,21 +37,21 @@ class QuotaLimits:
 
     def find(self, user: str, client_id: str) -> tuple[Sharing, float] | None:
         """Return the `Sharing` and the limit of a client; None if it has no limit."""
-        shared_user, shared_id = sharing = self._sharing(user, client_id)
+        shared_user, shared_id = sharing = self._quota_sharing_key(user, client_id)
         if shared_user and shared_id:
-            limit = self._first(
+            limit = self._first_configured_limit(
                 (shared_user, shared_id), (shared_user, ""), ("", shared_id), ("", "")
             )
         elif shared_user:
-            limit = self._first((shared_user, None), ("", None))
+            limit = self._first_configured_limit((shared_user, None), ("", None))
         elif shared_id:
-            limit = self._first((None, shared_id), (None, ""))
+            limit = self._first_configured_limit((None, shared_id), (None, ""))
         else:
             # As in Kafka, the default for client ids does not apply to a client without an id.
             limit = None
         return None if limit is None else (sharing, limit)
 
-    def _sharing(self, user: str, client_id: str) -> Sharing:
+    def _quota_sharing_key(self, user: str, client_id: str) -> Sharing:
         """Return the user and the client id whose requests count against the same limit."""
         if self._kinds <= {(False, True)}:
             return "", client_id
@@ -71,7 +71,7 @@ class QuotaLimits:
                 return sharing
         return "", client_id
 
-    def _first(self, *entities: tuple[str | None, str | None]) -> float | None:
+    def _first_configured_limit(self, *entities: tuple[str | None, str | None]) -> float | None:
         for entity in entities:
             limit = self._limits.get(QuotaEntity(*entity))
             if limit is not None:
@@ -99,7 +99,9 @@ class ClientQuota(Generic[M]):
         match = self._limits.find(user, client_id) if self._limits else None
         return None if match is None else match[1]
 
-    def _meter(self, user: str, client_id: str, now_ms: int) -> tuple[M, float] | None:
+    def _meter_and_limit(
+        self, user: str, client_id: str, now_ms: int
+    ) -> tuple[M, float] | None:
         """Return the meter and the limit of a client; None without a limit."""
         match = self._limits.find(user, client_id) if self._limits else None
         return None if match is None else (self._meters.get(match[0], now_ms), match[1])
@@ -119,19 +121,19 @@ class RateQuota(ClientQuota[QuotaRate]):
 
     def record(self, user: str, client_id: str, value: float, now_ms: int) -> int:
         """Record a client's usage; return its throttle time in milliseconds."""
-        meter_and_limit = self._meter(user, client_id, now_ms)
+        meter_and_limit = self._meter_and_limit(user, client_id, now_ms)
         if meter_and_limit is None:
             return 0
         meter, limit = meter_and_limit
         meter.record(value, now_ms)
-        excess_ms = meter.excess_ms(limit, now_ms)
+        excess_ms = meter.throttle_time_ms(limit, now_ms)
         if self._throttle_ms_max is not None:
             return min(excess_ms, self._throttle_ms_max)
         return excess_ms
 
-    def take_back(self, user: str, client_id: str, value: float, now_ms: int) -> None:
+    def unrecord(self, user: str, client_id: str, value: float, now_ms: int) -> None:
         """Subtract a value that was recorded at `now_ms`."""
-        meter_and_limit = self._meter(user, client_id, now_ms)
+        meter_and_limit = self._meter_and_limit(user, client_id, now_ms)
         if meter_and_limit is not None:
             meter_and_limit[0].record(-value, now_ms)
 
@@ -162,15 +164,15 @@ class BucketQuota(ClientQuota[TokenBucket]):
         Returns:
             Whether the changes may be made, and for how many milliseconds the client must wait.
         """
-        meter_and_limit = self._meter(user, client_id, now_ms)
+        meter_and_limit = self._meter_and_limit(user, client_id, now_ms)
         if meter_and_limit is None:
             return True, 0
         bucket, limit = meter_and_limit
         if strict:
-            missing_ms = bucket.missing_ms(limit, now_ms)
+            missing_ms = bucket.throttle_time_ms(limit, now_ms)
             if bucket.tokens(limit, now_ms) < 0:
                 return False, missing_ms
             bucket.take(count, limit, now_ms)
             return True, 0
         bucket.take(count, limit, now_ms)
-        return True, bucket.missing_ms(limit, now_ms)
+        return True, bucket.throttle_time_ms(limit, now_ms)

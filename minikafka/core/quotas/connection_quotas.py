@@ -93,17 +93,17 @@ class ConnectionQuotas:
         self._rate = QuotaRate(window)
         self._rates: Meters[str, QuotaRate] = Meters(lambda: QuotaRate(window))
 
-    def arrive(self, number: int, listener: str, address: str) -> None:
-        """Queue a new connection until `admissions` decides on it."""
+    def queue_connection(self, number: int, listener: str, address: str) -> None:
+        """Queue a new connection until `admit_waiting` decides on it."""
         self._acceptor(listener).queue.append(_Client(number, listener, address))
 
-    def count(self, number: int, listener: str, address: str) -> None:
+    def add_open_connection(self, number: int, listener: str, address: str) -> None:
         """Count a connection that is open already."""
         self._open[number] = _Client(number, listener, address)
         self._counts[address] = self._counts.get(address, 0) + 1
         self._acceptor(listener).count += 1
 
-    def leave(self, number: int) -> None:
+    def remove_connection(self, number: int) -> None:
         """Stop counting a connection that has closed."""
         client = self._open.pop(number, None)
         if client is None:
@@ -117,7 +117,7 @@ class ConnectionQuotas:
         if not self._counts[client.address]:
             del self._counts[client.address]
 
-    def admissions(self, now_ms: int) -> tuple[list[ConnectionVerdict], int | None]:
+    def admit_waiting(self, now_ms: int) -> tuple[list[ConnectionVerdict], int | None]:
         """Decide on the waiting connections that no limit delays any longer.
 
         Returns:
@@ -129,7 +129,9 @@ class ConnectionQuotas:
             while acceptor.queue:
                 limits = self._limits(name)
                 if acceptor.ready_ms is None:
-                    acceptor.ready_ms = now_ms + self._delay_ms(acceptor, limits, now_ms)
+                    acceptor.ready_ms = now_ms + self._record_and_get_throttle_ms(
+                        acceptor, limits, now_ms
+                    )
                 if now_ms < acceptor.ready_ms:
                     wake_ms = acceptor.ready_ms
                 elif (
@@ -138,7 +140,7 @@ class ConnectionQuotas:
                 ):
                     acceptor.ready_ms = None
                     client = acceptor.queue.popleft()
-                    decided.append(self._decide(acceptor, client, limits, now_ms))
+                    decided.append(self._admit_or_reject(acceptor, client, limits, now_ms))
                     continue
                 else:
                     wake_ms = now_ms + _LOOK_AGAIN_MS
@@ -152,7 +154,9 @@ class ConnectionQuotas:
             acceptor = self._acceptors[listener] = _Acceptor(self._window)
         return acceptor
 
-    def _delay_ms(self, acceptor: _Acceptor, limits: ConnectionLimits, now_ms: int) -> int:
+    def _record_and_get_throttle_ms(
+        self, acceptor: _Acceptor, limits: ConnectionLimits, now_ms: int
+    ) -> int:
         """Count a new connection, and return how long it must wait because of the rates."""
         delay_ms = 0
         for rate, rate_max in (
@@ -160,10 +164,10 @@ class ConnectionQuotas:
             (acceptor.rate, limits.listener_rate_max),
         ):
             rate.record(1, now_ms)
-            delay_ms = max(delay_ms, rate.excess_ms(rate_max, now_ms))
+            delay_ms = max(delay_ms, rate.throttle_time_ms(rate_max, now_ms))
         return min(delay_ms, self._window.sample_ms)
 
-    def _decide(
+    def _admit_or_reject(
         self, acceptor: _Acceptor, client: _Client, limits: ConnectionLimits, now_ms: int
     ) -> ConnectionVerdict:
         """Admit a connection if the limits of its address allow it."""
@@ -173,7 +177,7 @@ class ConnectionQuotas:
         if rate_max is not None:
             rate = self._rates.get(address, now_ms)
             rate.record(1, now_ms)
-            excess_ms = min(rate.excess_ms(rate_max, now_ms), self._window.sample_ms)
+            excess_ms = min(rate.throttle_time_ms(rate_max, now_ms), self._window.sample_ms)
             if excess_ms:
                 for meter in (rate, self._rate, acceptor.rate):
                     meter.record(-1, now_ms)
@@ -181,5 +185,5 @@ class ConnectionQuotas:
         count_max = limits.address_counts.get(address, limits.address_count_max)
         if self._counts.get(address, 0) >= count_max:
             return ConnectionVerdict(number, admitted=False)
-        self.count(number, client.listener, address)
+        self.add_open_connection(number, client.listener, address)
         return ConnectionVerdict(number, admitted=True)

@@ -80,6 +80,6 @@ class QuotaManager:
             for (user, client_id), rate in quota.rates(now_ms).items():
                 yield ClientRate(metric, user, client_id, rate)
 
-    def limits(self, user: str, client_id: str) -> bool:
+    def has_limit(self, user: str, client_id: str) -> bool:
         """Return True if any limit applies to a client."""
         return any(quota.limit(user, client_id) is not None for quota in self._by_name.values())

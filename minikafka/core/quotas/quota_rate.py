@@ -55,7 +55,7 @@ class QuotaRate:
         """Add a value; a negative value cancels an earlier value."""
         samples = self._samples
         if not samples or now_ms - samples[-1].start_ms >= self._window.sample_ms:
-            self._drop_old(now_ms)
+            self._drop_old_samples(now_ms)
             samples.append(_Sample(now_ms))
         samples[-1].value += value
         samples[-1].last_ms = now_ms
@@ -65,7 +65,7 @@ class QuotaRate:
         elapsed_ms = self._elapsed_ms(now_ms)
         return sum(sample.value for sample in self._samples) * 1000 / elapsed_ms
 
-    def excess_ms(self, limit: float, now_ms: int) -> int:
+    def throttle_time_ms(self, limit: float, now_ms: int) -> int:
         """Return the idle time until the rate is down to `limit`; 0 if it is not above."""
         rate = self.rate(now_ms)
         if rate <= limit:
@@ -74,17 +74,17 @@ class QuotaRate:
 
     def is_idle(self, now_ms: int) -> bool:
         """Return True if no value counts any more."""
-        self._drop_old(now_ms)
+        self._drop_old_samples(now_ms)
         return not self._samples
 
     def _elapsed_ms(self, now_ms: int) -> int:
-        self._drop_old(now_ms)
+        self._drop_old_samples(now_ms)
         sample_ms = self._window.sample_ms
         elapsed_ms = now_ms - self._samples[0].start_ms if self._samples else 0
         missing = self._window.sample_count - 1 - elapsed_ms // sample_ms
         return max(elapsed_ms + max(missing, 0) * sample_ms, 1)
 
-    def _drop_old(self, now_ms: int) -> None:
+    def _drop_old_samples(self, now_ms: int) -> None:
         window_ms = self._window.sample_count * self._window.sample_ms
         while self._samples and now_ms - self._samples[0].last_ms >= window_ms:
             self._samples.popleft()
@@ -117,7 +117,7 @@ class TokenBucket:
         """Take tokens, even if the bucket has too few."""
         self._tokens = self.tokens(limit, now_ms) - count
 
-    def missing_ms(self, limit: float, now_ms: int) -> int:
+    def throttle_time_ms(self, limit: float, now_ms: int) -> int:
         """Return the time until the bucket has no debt; 0 if it has none."""
         tokens = self.tokens(limit, now_ms)
         return int(-tokens / limit * 1000 + 0.5) if tokens < 0 else 0

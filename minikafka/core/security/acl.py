@@ -116,7 +116,7 @@ class AclIndex(Struct, frozen=True):
         names = self.patterns.get((acl.resource_type, acl.pattern_type), {})
         return acl in names.get(acl.resource_name, {}).get(acl.principal, {})
 
-    def changed(self, changes: Mapping[Acl, bool]) -> AclIndex:
+    def with_changes(self, changes: Mapping[Acl, bool]) -> AclIndex:
         """Return the set after changes.
 
         Args:

@@ -13,17 +13,17 @@ class MissingExtra(ImportError):
 
 def require_cryptography(purpose: str) -> None:
     """Raise MissingExtra if the package `cryptography` is not installed."""
-    _require(purpose, "cryptography", "cryptography")
+    _require_package(purpose, "cryptography", "cryptography")
 
 
 def require_jwt() -> None:
     """Raise MissingExtra if a package for signed tokens is not installed."""
     require_cryptography("a signed OAuth token")
     # Another distribution also has a package `jwt`, but not this module.
-    _require("a signed OAuth token", "PyJWT", "jwt.api_jwk")
+    _require_package("a signed OAuth token", "PyJWT", "jwt.api_jwk")
 
 
-def _require(purpose: str, package: str, module: str) -> None:
+def _require_package(purpose: str, package: str, module: str) -> None:
     try:
         import_module(module)
     except ImportError as error:

@@ -37,7 +37,7 @@ def java_address(host: str) -> str:
     if ":" not in host:
         return host
     plain, percent, zone = host.partition("%")
-    address = _ipv6(plain)
+    address = _parse_ipv6(plain)
     if address is None:
         return host
     if address.ipv4_mapped is not None:
@@ -61,20 +61,20 @@ def _in_range(host: str, pattern: str) -> bool:
         bits, network, prefix = _parse_range(pattern)
     except ValueError:
         return False
-    address = _number(host, bits)
+    address = _address_to_int(host, bits)
     # Kafka's ranges of IPv4 addresses never contain 0.0.0.0.
     if address is None or (bits == _BITS_4 and address == 0):
         return False
     return address >> (bits - prefix) == network >> (bits - prefix)
 
 
-def _number(host: str, bits: int) -> int | None:
+def _address_to_int(host: str, bits: int) -> int | None:
     """Return an address as a number; None if it is of the other family."""
     if bits == _BITS_6:
-        address = _ipv6(host.partition("%")[0])
+        address = _parse_ipv6(host.partition("%")[0])
         return None if address is None else int(address)
     match = _ADDRESS_4.fullmatch(host)
-    return None if match is None else _from_octets(match)
+    return None if match is None else _octets_to_int(match)
 
 
 def _parse_range(pattern: str) -> tuple[int, int, int]:
@@ -84,7 +84,7 @@ def _parse_range(pattern: str) -> tuple[int, int, int]:
     match = _RANGE_4.fullmatch(pattern)
     if match is None:
         raise ValueError(f"Could not parse [{pattern}]")
-    return _BITS_4, _from_octets(match), _in_bounds(int(match[5]), _BITS_4)
+    return _BITS_4, _octets_to_int(match), _require_in_bounds(int(match[5]), _BITS_4)
 
 
 def _parse_range_6(pattern: str) -> tuple[int, int, int]:
@@ -95,7 +95,7 @@ def _parse_range_6(pattern: str) -> tuple[int, int, int]:
     prefix = int(length)
     if not 0 <= prefix <= _BITS_6:
         raise ValueError(f"{problem} - prefix length must be between 0 and {_BITS_6}")
-    address = _ipv6(text)
+    address = _parse_ipv6(text)
     if address is None:
         raise ValueError(f"Could not parse [{text}]")
     if address.ipv4_mapped is not None:
@@ -103,20 +103,20 @@ def _parse_range_6(pattern: str) -> tuple[int, int, int]:
     return _BITS_6, int(address), prefix
 
 
-def _from_octets(match: re.Match[str]) -> int:
+def _octets_to_int(match: re.Match[str]) -> int:
     number = 0
     for octet in match.groups()[:4]:
-        number = number << 8 | _in_bounds(int(octet), 255)
+        number = number << 8 | _require_in_bounds(int(octet), 255)
     return number
 
 
-def _in_bounds(value: int, end: int) -> int:
+def _require_in_bounds(value: int, end: int) -> int:
     if value > end:
         raise ValueError(f"Value [{value}] not in range [0,{end}]")
     return value
 
 
-def _ipv6(text: str) -> IPv6Address | None:
+def _parse_ipv6(text: str) -> IPv6Address | None:
     from ipaddress import AddressValueError, IPv6Address  # most clients use IPv4
 
     try:

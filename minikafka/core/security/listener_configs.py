@@ -28,28 +28,28 @@ class ListenerConfigs:
         self._prefix = f"listener.name.{name.lower()}."
         self._layers = layers
 
-    def own_name(self, name: str, mechanism: str | None = None) -> str:
+    def prefixed_name(self, name: str, mechanism: str | None = None) -> str:
         """Return the name of a config for this listener only, and for one SASL mechanism."""
         between = "" if mechanism is None else f"{mechanism.lower()}."
         return f"{self._prefix}{between}{name}"
 
     def is_set(self, name: str) -> bool:
         """Return True if a config is set for this listener or for all."""
-        return any(name in layer or self.own_name(name) in layer for layer in self._layers)
+        return any(name in layer or self.prefixed_name(name) in layer for layer in self._layers)
 
-    def own_text(self, name: str, mechanism: str | None = None) -> str | None:
+    def prefixed_text(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config that is set for this listener only, or None.
 
         Args:
             mechanism: a SASL mechanism that the config is for.
         """
-        full = self.own_name(name, mechanism)
+        full = self.prefixed_name(name, mechanism)
         return next((layer[full] for layer in self._layers if full in layer), None)
 
     def text(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config, with Kafka's default; None if it is null."""
         for own in (mechanism, None) if mechanism else (None,):
-            setting = self.own_text(name, own)
+            setting = self.prefixed_text(name, own)
             if setting is not None:
                 return setting
         given = next((layer[name] for layer in self._layers if name in layer), None)
@@ -82,5 +82,5 @@ class ListenerConfigs:
         listener's prefix (KIP-684).
         """
         name = "ssl.client.auth"
-        setting = self.own_text(name) if protocol == "SASL_SSL" else self.text(name)
+        setting = self.prefixed_text(name) if protocol == "SASL_SSL" else self.text(name)
         return (setting or "none").strip().lower()

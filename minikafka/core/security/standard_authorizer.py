@@ -101,7 +101,7 @@ class StandardAuthorizer:
                 denied.add((acl.pattern_type, acl.resource_name))
         if (PatternType.LITERAL, WILDCARD) in denied:
             return False
-        return any(not _is_dominated(acl, denied) for acl in allowed)
+        return any(not _is_covered_by_deny(acl, denied) for acl in allowed)
 
 
 def configured_authorizer(
@@ -117,7 +117,7 @@ def configured_authorizer(
     return None if config is None else StandardAuthorizer(config, acls)
 
 
-def _is_dominated(acl: Acl, denied: set[tuple[int, str]]) -> bool:
+def _is_covered_by_deny(acl: Acl, denied: set[tuple[int, str]]) -> bool:
     """Return True if denials cover everything that an ACL allows."""
     name = acl.resource_name
     pattern_type = acl.pattern_type

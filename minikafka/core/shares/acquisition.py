@@ -74,16 +74,16 @@ class Acquisition:
         """Acquire up to `max_records` records from `position` to `last`, inclusive."""
         left = max_records
         while position <= last and left > 0:
-            records = next(self._flight.ending_from(position), None)
+            records = next(self._flight.ranges_from(position), None)
             if records is None or records.first > position:
                 end = last if records is None else min(last, records.first - 1)
-                left -= self._take_new(position, end, left)
+                left -= self._acquire_new_records(position, end, left)
                 position = end + 1
                 continue
             if records.lot is None:
                 position = records.last + 1
                 continue
-            count, may_continue = self._take_again(records.lot, last, left)
+            count, may_continue = self._acquire_released_records(records.lot, last, left)
             left -= count
             if not may_continue:
                 return
@@ -91,24 +91,26 @@ class Acquisition:
 
     # --- new records -----------------------------------------------------------------------
 
-    def _take_new(self, first: Offset, last: Offset, left: int) -> int:
+    def _acquire_new_records(self, first: Offset, last: Offset, left: int) -> int:
         """Deliver records for the first time; return how many."""
         if left < last - first + 1:
             last = min(last, _batch_end(self._batches, first + left - 1))
         self.end_offset = last + 1
         if not self._strict:
-            for begin, end in _pieces(self._batches, first, last, self._batch_size):
-                self._begin(Lot(begin, end), begin, end)
+            for begin, end in _split_at_batch_boundaries(
+                self._batches, first, last, self._batch_size
+            ):
+                self._lock_new_range(Lot(begin, end), begin, end)
             return last - first + 1
         lot = Lot(first, last)
         until = min(last, first + left - 1)
-        self._begin(lot, first, until)
+        self._lock_new_range(lot, first, until)
         if until < last:
             lot.is_divided = True
             self._flight.insert(RecordRange(until + 1, last, RecordState.AVAILABLE, 0, lot=lot))
         return until - first + 1
 
-    def _begin(self, lot: Lot, first: Offset, last: Offset) -> None:
+    def _lock_new_range(self, lot: Lot, first: Offset, last: Offset) -> None:
         new = RecordRange(first, last, RecordState.AVAILABLE, 0, lot=lot)
         self._flight.insert(new)
         self._lock(new)
@@ -116,12 +118,14 @@ class Acquisition:
 
     # --- released records ------------------------------------------------------------------
 
-    def _take_again(self, lot: Lot, last: Offset, left: int) -> tuple[int, bool]:
+    def _acquire_released_records(self, lot: Lot, last: Offset, left: int) -> tuple[int, bool]:
         """Deliver released records of a lot; return how many, and whether more may follow."""
         first = self._batches[0][0]
         available = [
             records
-            for records in self._flight.within(max(first, lot.first), min(last, lot.last))
+            for records in self._flight.ranges_overlapping(
+                max(first, lot.first), min(last, lot.last)
+            )
             if records.is_available
         ]
         if not available:
@@ -130,25 +134,25 @@ class Acquisition:
         if throttled and self.acquired:
             return 0, False
         if throttled or (self._strict and lot.count > left):
-            taken = self._take_some(lot, available, first, last, left)
+            taken = self._acquire_single_records(lot, available, first, last, left)
         else:
             taken = []
-            for records in self._inside(available, first, last):
+            for records in self._clip_ranges(available, first, last):
                 self._lock(records)
                 taken.append(
                     AcquiredRecords(records.first, records.last, records.delivery_count)
                 )
-        self.acquired += _merged(taken)
+        self.acquired += _merge_adjacent(taken)
         return sum(records.last - records.first + 1 for records in taken), not throttled
 
-    def _take_some(
+    def _acquire_single_records(
         self, lot: Lot, available: Iterable[RecordRange], first: Offset, last: Offset, left: int
     ) -> list[AcquiredRecords]:
         """Deliver single records of a lot until a limit is reached."""
         taken: list[AcquiredRecords] = []
         limit: int | None = None
         alone = self._deliveries > _THROTTLED_MIN
-        for records in self._singles(available, first, last):
+        for records in self._split_into_single_records(available, first, last):
             if alone and taken and records.delivery_count == self._deliveries - 1:
                 break
             times = records.delivery_count - self._throttled_from
@@ -162,15 +166,15 @@ class Acquisition:
                 break
         return taken
 
-    def _singles(
+    def _split_into_single_records(
         self, available: Iterable[RecordRange], first: Offset, last: Offset
     ) -> Iterator[RecordRange]:
         for records in available:
-            for single in self._flight.divide(records):
+            for single in self._flight.split_into_offsets(records):
                 if first <= single.first <= last:
                     yield single
 
-    def _inside(
+    def _clip_ranges(
         self, available: Iterable[RecordRange], first: Offset, last: Offset
     ) -> Iterator[RecordRange]:
         """Yield ranges from `first` to `last`; divide those that lie partly outside."""
@@ -178,15 +182,15 @@ class Acquisition:
             if first <= records.first and records.last <= last:
                 yield records
             else:
-                yield from self._singles((records,), first, last)
+                yield from self._split_into_single_records((records,), first, last)
 
 
-def without(
+def subtract_ranges(
     acquired: Iterable[AcquiredRecords], removed: Iterable[tuple[Offset, Offset]]
 ) -> list[AcquiredRecords]:
     """Return acquired records without these ranges, whose ends are inclusive.
 
-    >>> without([AcquiredRecords(0, 9, 1)], [(0, 1), (4, 5)])
+    >>> subtract_ranges([AcquiredRecords(0, 9, 1)], [(0, 1), (4, 5)])
     [AcquiredRecords(first=2, last=3, delivery_count=1), AcquiredRecords(first=6, last=9, delivery_count=1)]
     """
     left = list(acquired)
@@ -204,7 +208,7 @@ def without(
     return left
 
 
-def _merged(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
+def _merge_adjacent(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
     """Merge neighbours with the same delivery count."""
     merged: list[AcquiredRecords] = []
     for records in taken:
@@ -220,7 +224,7 @@ def _batch_end(batches: Sequence[tuple[Offset, Offset]], offset: Offset) -> Offs
     return next((last for first, last in batches if first <= offset <= last), offset)
 
 
-def _pieces(
+def _split_at_batch_boundaries(
     batches: Sequence[tuple[Offset, Offset]], first: Offset, last: Offset, batch_size: int
 ) -> list[tuple[Offset, Offset]]:
     """Split a range at the starts of batches, into pieces of at least `batch_size` except the last."""

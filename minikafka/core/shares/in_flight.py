@@ -108,7 +108,7 @@ class RecordRange:
         """True if the records will never be delivered again."""
         return self.is_final and self.before is None
 
-    def become(
+    def set_state(
         self,
         state: RecordState,
         delivery_count: int,
@@ -121,7 +121,7 @@ class RecordRange:
         self.member_id = member_id
         self.deadline_ms = deadline_ms
 
-    def batch(self) -> StateBatch:
+    def to_state_batch(self) -> StateBatch:
         """Return the state in the form in which it is persisted."""
         return StateBatch(self.first, self.last, int(self.state), self.delivery_count)
 
@@ -141,20 +141,20 @@ class InFlight:
     def __len__(self) -> int:
         return len(self._slices)
 
-    def floor(self, offset: Offset) -> RecordRange | None:
+    def floor_range(self, offset: Offset) -> RecordRange | None:
         """Return the last slice that starts at or below an offset."""
         index = bisect_right(self._slices, offset, key=_first)
         return self._slices[index - 1] if index else None
 
-    def holder(self, offset: Offset) -> tuple[str, int] | None:
+    def lock_holder(self, offset: Offset) -> tuple[str, int] | None:
         """Return the member that holds a record and the end of its lock, or None."""
-        records = self.floor(offset)
+        records = self.floor_range(offset)
         if records is None or offset > records.last or not records.is_acquired:
             return None
         assert records.deadline_ms is not None
         return records.member_id, records.deadline_ms
 
-    def ending_from(self, offset: Offset) -> Iterator[RecordRange]:
+    def ranges_from(self, offset: Offset) -> Iterator[RecordRange]:
         """Yield the slices that end at or above an offset, in order. Do not change them meanwhile."""
         index = bisect_right(self._slices, offset, key=_first)
         if index and self._slices[index - 1].last >= offset:
@@ -164,9 +164,9 @@ class InFlight:
             yield slices[index]
             index += 1
 
-    def within(self, first: Offset, last: Offset) -> list[RecordRange]:
+    def ranges_overlapping(self, first: Offset, last: Offset) -> list[RecordRange]:
         """Return the slices that overlap this range; both ends are inclusive."""
-        return list(takewhile(lambda records: records.first <= last, self.ending_from(first)))
+        return list(takewhile(lambda records: records.first <= last, self.ranges_from(first)))
 
     def insert(self, new: RecordRange) -> None:
         """Insert a slice that overlaps no other."""
@@ -179,7 +179,7 @@ class InFlight:
             raise BrokerBug(f"{new.first}..{new.last} overlaps another slice")
         self._slices.insert(index, new)
 
-    def divide(self, whole: RecordRange) -> list[RecordRange]:
+    def split_into_offsets(self, whole: RecordRange) -> list[RecordRange]:
         """Replace a slice by slices of one offset each, in the same state, and return them."""
         if whole.before is not None:
             raise BrokerBug(f"{whole.first}..{whole.last} has a state change pending")
@@ -206,7 +206,7 @@ class InFlight:
         whole.deadline_ms = None
         return parts
 
-    def cut(self, start_offset: Offset) -> None:
+    def remove_below(self, start_offset: Offset) -> None:
         """Remove everything below an offset."""
         index = 0
         while index < len(self._slices) and self._slices[index].last < start_offset:
@@ -218,7 +218,7 @@ class InFlight:
             if cut.lot is not None:
                 cut.lot.is_divided = True
 
-    def take_missing(self, start_offset: Offset) -> Offset:
+    def drop_leading_gap(self, start_offset: Offset) -> Offset:
         """Remove offsets without records at the start, and return the offset that follows them."""
         if (
             self._slices
@@ -236,7 +236,7 @@ class InFlight:
             if records.lot is not None and records.is_final
         )
 
-    def take_done(self, start_offset: Offset) -> Offset:
+    def drop_leading_finished(self, start_offset: Offset) -> Offset:
         """Remove the finished slices at the start, and return the offset that follows them."""
         index = 0
         for records in self._slices:

@@ -79,7 +79,7 @@ class ShareCoordinator:
                     mapping.pop(key, None)
             else:
                 self._shares[key] = record.value
-                self._note_leader(key, record.value.leader_epoch)
+                self._update_leader_epoch(key, record.value.leader_epoch)
                 # As in Kafka, a snapshot resets the count of updates only at its limit.
                 if self._updates.get(key, 0) >= self._updates_per_snapshot:
                     self._updates[key] = 0
@@ -98,16 +98,16 @@ class ShareCoordinator:
             batches=combine(former.batches, change.batches, start),
             complete_count=change.complete_count,
         )
-        self._note_leader(key, change.leader_epoch)
+        self._update_leader_epoch(key, change.leader_epoch)
         self._updates[key] = self._updates.get(key, 0) + 1
 
-    def _note_leader(self, key: ShareKey, epoch: LeaderEpoch) -> None:
+    def _update_leader_epoch(self, key: ShareKey, epoch: LeaderEpoch) -> None:
         self._leader_epochs[key] = max(epoch, self._leader_epochs.get(key, epoch))
 
     def commit(self, records: Iterable[ShareRecord]) -> None:
         """Do nothing: each response waits until the state that it shows is committed."""
 
-    def loaded(self, now: Moment) -> None:
+    def on_loaded(self, now: Moment) -> None:
         """Do nothing: this coordinator has no timers to start."""
 
     def unload(self, error: ErrorCode) -> None:
@@ -124,7 +124,7 @@ class ShareCoordinator:
         """Return None: this coordinator has no timers."""
         return None
 
-    def check_now(self, now: Moment) -> None:
+    def schedule_expiry_check_now(self, now: Moment) -> None:
         """Do nothing: this coordinator has no timers."""
 
     # --- commands --------------------------------------------------------------------------
@@ -170,18 +170,18 @@ class ShareCoordinator:
             raise invalid_request(
                 "Write operation on uninitialized share partition not allowed."
             )
-        self._check_leader(key, command.leader_epoch)
+        self._check_leader_epoch(key, command.leader_epoch)
         if command.state_epoch < share.state_epoch:
             raise default_error(ErrorCode.FENCED_STATE_EPOCH)
         self._check_exists(key)
-        record = self._record(share, command, now, share.leader_epoch)
+        record = self._update_or_snapshot_record(share, command, now, share.leader_epoch)
         return Decision((record,), None)
 
-    def _check_leader(self, key: ShareKey, leader_epoch: LeaderEpoch) -> None:
+    def _check_leader_epoch(self, key: ShareKey, leader_epoch: LeaderEpoch) -> None:
         if leader_epoch < self._leader_epochs[key]:
             raise default_error(ErrorCode.FENCED_LEADER_EPOCH)
 
-    def _record(
+    def _update_or_snapshot_record(
         self, share: StoredShare, command: WriteShare, now: Moment, leader_epoch: LeaderEpoch
     ) -> ShareRecord:
         """Return an update, or a snapshot if one is due."""
@@ -224,14 +224,16 @@ class ShareCoordinator:
             raise invalid_request(
                 "Read operation on uninitialized share partition not allowed."
             )
-        self._check_leader(key, leader_epoch)
+        self._check_leader_epoch(key, leader_epoch)
         self._check_exists(key)
         if leader_epoch == self._leader_epochs[key]:
             return Decision((), share)
         command = WriteShare(
             key, share.state_epoch, leader_epoch, share.start_offset, (), share.complete_count
         )
-        return Decision((self._record(share, command, now, leader_epoch),), share)
+        return Decision(
+            (self._update_or_snapshot_record(share, command, now, leader_epoch),), share
+        )
 
     def summary(self, key: ShareKey) -> Decision[StoredShare | None]:
         """Return the state of a share-partition, or None, without a check of the leader epoch.
@@ -251,7 +253,7 @@ class ShareCoordinator:
             return Decision((), None)
         return Decision((ShareSnapshot(key, None),), None)
 
-    def topics_removed(self, topic_ids: Sequence[TopicId]) -> Decision[None]:
+    def on_topics_removed(self, topic_ids: Sequence[TopicId]) -> Decision[None]:
         """Delete the share-partitions of removed topics."""
         tombstones = tuple(
             ShareSnapshot(key, None) for key in self._shares if key[1] in topic_ids

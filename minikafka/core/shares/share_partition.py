@@ -2,7 +2,7 @@
 
 Pure: the caller reads the log, passes in the batches and the time, and persists the states that
 come out. A record whose new state is being persisted (`Transition`) belongs to no member until
-`settle`. Counterpart: kafka.server.share.SharePartition. KIP-932.
+`complete_transition`. Counterpart: kafka.server.share.SharePartition. KIP-932.
 
 Rules of this file
     At most one member holds a record, and only until the lock of the record ends. The member can
@@ -25,7 +25,12 @@ from msgspec import Struct
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
-from minikafka.core.shares.acquisition import AcquiredRecords, AcquireMode, Acquisition, without
+from minikafka.core.shares.acquisition import (
+    AcquiredRecords,
+    AcquireMode,
+    Acquisition,
+    subtract_ranges,
+)
 from minikafka.core.shares.in_flight import NOBODY, InFlight, Lot, RecordRange
 from minikafka.core.shares.state_batches import RecordState, StateBatch
 
@@ -64,7 +69,7 @@ class ShareLimits(Struct, frozen=True):
 class DeadRecords(NamedTuple):
     """Records for the dead-letter topic; both ends are inclusive.
 
-    `reason` is Kafka's text. Pass the object to `SharePartition.bury` after the records were written.
+    `reason` is Kafka's text. Pass the object to `SharePartition.archive_dead_letters` after the records were written.
     """
 
     first: Offset
@@ -83,7 +88,7 @@ class AcknowledgementBatch(NamedTuple):
 
 
 class Transition(Struct):
-    """State changes to persist; pass it to `settle` with the result.
+    """State changes to persist; pass it to `complete_transition` with the result.
 
     Attributes:
         slices: the changed records.
@@ -129,10 +134,10 @@ class SharePartition:
             self.end_offset = batch.last + 1
             if state is RecordState.ARCHIVING:
                 exhausted = count >= self.limits.delivery_count_limit
-                self._note_dead(stored, DELIVERED_TOO_OFTEN if exhausted else REJECTED)
+                self._queue_dead_letters(stored, DELIVERED_TOO_OFTEN if exhausted else REJECTED)
         # Invariant: no record from `start_offset` up to this offset can be delivered.
         self._quiet_until = start_offset
-        self.move_start()
+        self.advance_start_offset()
 
     # --- reading ---------------------------------------------------------------------------
 
@@ -153,14 +158,14 @@ class SharePartition:
             return True
         return self.in_flight_count < self.limits.max_record_locks
 
-    def holder(self, offset: Offset) -> tuple[str, int] | None:
+    def lock_holder(self, offset: Offset) -> tuple[str, int] | None:
         """Return the member that holds a record and the end of its lock, or None."""
-        return self._flight.holder(offset)
+        return self._flight.lock_holder(offset)
 
     def next_fetch_offset(self) -> Offset:
         """Return the first offset that can be delivered, whether released or new."""
         position = max(self._quiet_until, self.start_offset)
-        for records in self._flight.ending_from(position):
+        for records in self._flight.ranges_from(position):
             if records.first > position or records.is_available:
                 break
             position = records.last + 1
@@ -191,17 +196,17 @@ class SharePartition:
         """
         if not batches or max_records <= 0 or batches[-1][1] < self.start_offset:
             return []
-        last, most = self._room(fetch_offset, max_records, batches[-1][1])
+        last, most = self._acquisition_limits(fetch_offset, max_records, batches[-1][1])
         if most <= 0:
             return []
-        self._skip_missing(fetch_offset, batches[0][0])
+        self._archive_compacted_offsets(fetch_offset, batches[0][0])
         deadline_ms = now_ms + self.limits.record_lock_duration_ms
 
         def lock(records: RecordRange) -> None:
-            records.become(
+            records.set_state(
                 RecordState.ACQUIRED, records.delivery_count + 1, member_id, deadline_ms
             )
-            self._watch(records)
+            self._schedule_lock_timeout(records)
 
         acquisition = Acquisition(
             self._flight,
@@ -213,13 +218,15 @@ class SharePartition:
         )
         acquisition.run(max(batches[0][0], self.start_offset), last, most)
         self.end_offset = max(self.end_offset, acquisition.end_offset)
-        self.start_offset = self._flight.take_missing(self.start_offset)
+        self.start_offset = self._flight.drop_leading_gap(self.start_offset)
         if not aborted:
             return acquisition.acquired
         self._archive_aborted(aborted)
-        return without(acquisition.acquired, aborted)
+        return subtract_ranges(acquisition.acquired, aborted)
 
-    def _room(self, fetch_offset: Offset, max_records: int, last: Offset) -> tuple[Offset, int]:
+    def _acquisition_limits(
+        self, fetch_offset: Offset, max_records: int, last: Offset
+    ) -> tuple[Offset, int]:
         """Return the last offset and count to acquire; `max_record_locks` limits new ones."""
         room = self.limits.max_record_locks - self.in_flight_count
         if room <= 0 and fetch_offset < self.end_offset:
@@ -228,11 +235,11 @@ class SharePartition:
             )
         return last, min(max_records, room)
 
-    def _skip_missing(self, first: Offset, end: Offset) -> None:
+    def _archive_compacted_offsets(self, first: Offset, end: Offset) -> None:
         """Archive offsets without records, because compaction removed them."""
         position = max(first, self.start_offset)
         while position < end:
-            records = next(self._flight.ending_from(position), None)
+            records = next(self._flight.ranges_from(position), None)
             if records is None or records.first > position:
                 until = end if records is None else min(end, records.first)
                 self._flight.insert(RecordRange(position, until - 1, RecordState.ARCHIVED, 0))
@@ -241,20 +248,20 @@ class SharePartition:
                 continue
             if records.is_available:
                 if records.last >= end or records.first < position:
-                    self._flight.divide(records)
+                    self._flight.split_into_offsets(records)
                     continue
-                records.become(RecordState.ARCHIVED, records.delivery_count)
+                records.set_state(RecordState.ARCHIVED, records.delivery_count)
             position = records.last + 1
 
     def _archive_aborted(self, aborted: Iterable[tuple[Offset, Offset]]) -> None:
         for first, last in aborted:
-            for records in self._flight.within(first, last):
+            for records in self._flight.ranges_overlapping(first, last):
                 if not records.is_acquired:
                     continue
                 inside = first <= records.first and records.last <= last
-                for part in (records,) if inside else self._divide_held(records):
+                for part in (records,) if inside else self._split_acquired_range(records):
                     if first <= part.first <= last:
-                        part.become(RecordState.ARCHIVED, part.delivery_count)
+                        part.set_state(RecordState.ARCHIVED, part.delivery_count)
 
     # --- acknowledging ---------------------------------------------------------------------
 
@@ -275,7 +282,7 @@ class SharePartition:
             for batch in batches:
                 self._acknowledge(member_id, batch, transition, now_ms)
         except KafkaError:
-            self.settle(transition, ok=False)
+            self.complete_transition(transition, ok=False)
             raise
         return transition
 
@@ -287,44 +294,46 @@ class SharePartition:
         if batch.last < self.start_offset:
             return
         first = max(batch.first, self.start_offset)
-        for records in self._meant(first, batch.last):
+        for records in self._ranges_to_acknowledge(first, batch.last):
             _check_holder(records, member_id)
             if len(batch.types) == 1 and records.first >= first and records.last <= batch.last:
-                self._apply(records, batch.types[0], transition, now_ms)
+                self._apply_acknowledge_type(records, batch.types[0], transition, now_ms)
                 continue
-            for single in self._divide_held(records):
+            for single in self._split_acquired_range(records):
                 if first <= single.first <= batch.last:
                     at = single.first - batch.first if len(batch.types) > 1 else 0
-                    self._apply(single, batch.types[at], transition, now_ms)
+                    self._apply_acknowledge_type(single, batch.types[at], transition, now_ms)
 
-    def _apply(
+    def _apply_acknowledge_type(
         self, records: RecordRange, kind: int, transition: Transition, now_ms: int
     ) -> None:
         if kind == RENEW:
             if not self.limits.renews:
-                raise _not_held("Renewing acquisition locks is not enabled for the group.")
+                raise _invalid_record_state_error(
+                    "Renewing acquisition locks is not enabled for the group."
+                )
             records.deadline_ms = now_ms + self.limits.record_lock_duration_ms
-            self._watch(records)
+            self._schedule_lock_timeout(records)
         elif kind == _REJECT and self.limits.has_dead_letters:
-            self._begin(records, RecordState.ARCHIVING, transition)
+            self._begin_transition(records, RecordState.ARCHIVING, transition)
         else:
-            self._begin(records, ACKNOWLEDGE_TYPES[kind], transition)
+            self._begin_transition(records, ACKNOWLEDGE_TYPES[kind], transition)
 
-    def _divide_held(self, whole: RecordRange) -> list[RecordRange]:
+    def _split_acquired_range(self, whole: RecordRange) -> list[RecordRange]:
         """Split a slice that a member holds into single records that keep its lock deadline."""
-        parts = self._flight.divide(whole)
+        parts = self._flight.split_into_offsets(whole)
         if len(parts) > 1:
             for records in parts:
-                self._watch(records)
+                self._schedule_lock_timeout(records)
         return parts
 
-    def _meant(self, first: Offset, last: Offset) -> list[RecordRange]:
-        if self._flight.floor(first) is None:
+    def _ranges_to_acknowledge(self, first: Offset, last: Offset) -> list[RecordRange]:
+        if self._flight.floor_range(first) is None:
             text = (
                 "Batch record not found. The request batch offsets are not found in the cache."
             )
-            raise _not_held(text)
-        ranges = self._flight.within(first, last)
+            raise _invalid_record_state_error(text)
+        ranges = self._flight.ranges_overlapping(first, last)
         if not ranges or last > ranges[-1].last:
             end = "last" if ranges else "first"
             text = f"The {end} offset in request is past acquired records."
@@ -336,57 +345,59 @@ class SharePartition:
         transition = Transition()
         for records in self._flight:
             if records.is_acquired and records.member_id == member_id:
-                self._begin(records, RecordState.AVAILABLE, transition)
+                self._begin_transition(records, RecordState.AVAILABLE, transition)
         return transition
 
-    def _begin(self, records: RecordRange, state: RecordState, transition: Transition) -> None:
+    def _begin_transition(
+        self, records: RecordRange, state: RecordState, transition: Transition
+    ) -> None:
         before = (records.state, records.delivery_count, records.member_id, records.deadline_ms)
-        self._leave(records, state)
+        self._unlock_records(records, state)
         records.before = before
         transition.slices.append(records)
-        transition.batches.append(records.batch())
+        transition.batches.append(records.to_state_batch())
         transition.reasons.append(
             REJECTED if state is RecordState.ARCHIVING else DELIVERED_TOO_OFTEN
         )
 
-    def _leave(self, records: RecordRange, state: RecordState) -> None:
+    def _unlock_records(self, records: RecordRange, state: RecordState) -> None:
         count = records.delivery_count
         if state is RecordState.AVAILABLE and count >= self.limits.delivery_count_limit:
             dead = self.limits.has_dead_letters
             state = RecordState.ARCHIVING if dead else RecordState.ARCHIVED
-        records.become(state, count, NOBODY, None)
+        records.set_state(state, count, NOBODY, None)
 
-    def settle(self, transition: Transition, *, ok: bool) -> None:
+    def complete_transition(self, transition: Transition, *, ok: bool) -> None:
         """End a transition: make it final if it was persisted, or else undo it."""
         for records, reason in zip(transition.slices, transition.reasons, strict=True):
             before = records.before
             records.before = None
             assert before is not None, "a transition is settled only once"
             if not ok:
-                records.become(*before)
-                self._watch(records)
+                records.set_state(*before)
+                self._schedule_lock_timeout(records)
             elif records.is_available:
                 self._quiet_until = min(self._quiet_until, records.first)
             elif records.state is RecordState.ARCHIVING:
-                self._note_dead(records, reason)
+                self._queue_dead_letters(records, reason)
         if ok:
-            self.move_start()
+            self.advance_start_offset()
 
     # --- the dead-letter topic --------------------------------------------------------------
 
-    def _note_dead(self, records: RecordRange, reason: str) -> None:
+    def _queue_dead_letters(self, records: RecordRange, reason: str) -> None:
         dead = DeadRecords(records.first, records.last, records.delivery_count, reason, records)
         self._dead.append(dead)
 
-    def take_dead(self) -> list[DeadRecords]:
+    def take_dead_letters(self) -> list[DeadRecords]:
         """Return the records to write to the dead-letter topic; each is returned once."""
         dead = self._dead
         self._dead = []
         return dead
 
-    def bury(self, dead: DeadRecords) -> list[StateBatch]:
+    def archive_dead_letters(self, dead: DeadRecords) -> list[StateBatch]:
         """Archive records that reached the dead-letter topic; return the states to persist."""
-        dead.records.become(RecordState.ARCHIVED, dead.delivery_count)
+        dead.records.set_state(RecordState.ARCHIVED, dead.delivery_count)
         return [
             StateBatch(dead.first, dead.last, int(RecordState.ARCHIVED), dead.delivery_count)
         ]
@@ -395,33 +406,33 @@ class SharePartition:
 
     def next_deadline_ms(self) -> int | None:
         """Return when the next lock ends, or None if no record is locked."""
-        while self._locks and not self._is_held(self._locks[0]):
+        while self._locks and not self._is_lock_held(self._locks[0]):
             heappop(self._locks)
         return self._locks[0][0] if self._locks else None
 
     def expire(self, now_ms: int) -> list[StateBatch]:
         """Release records whose lock has ended, and return their new states to persist.
 
-        The release takes effect at once, whether it is persisted or not. Call `move_start`
+        The release takes effect at once, whether it is persisted or not. Call `advance_start_offset`
         after the attempt to persist it.
         """
         batches = []
         while (deadline_ms := self.next_deadline_ms()) is not None and deadline_ms <= now_ms:
             records = heappop(self._locks)[2]
-            self._leave(records, RecordState.AVAILABLE)
+            self._unlock_records(records, RecordState.AVAILABLE)
             if records.is_available:
                 self._quiet_until = min(self._quiet_until, records.first)
             elif records.state is RecordState.ARCHIVING:
-                self._note_dead(records, DELIVERED_TOO_OFTEN)
-            batches.append(records.batch())
+                self._queue_dead_letters(records, DELIVERED_TOO_OFTEN)
+            batches.append(records.to_state_batch())
         return batches
 
-    def _watch(self, records: RecordRange) -> None:
+    def _schedule_lock_timeout(self, records: RecordRange) -> None:
         assert records.deadline_ms is not None
         self._lock_count += 1
         heappush(self._locks, (records.deadline_ms, self._lock_count, records))
 
-    def _is_held(self, lock: tuple[int, int, RecordRange]) -> bool:
+    def _is_lock_held(self, lock: tuple[int, int, RecordRange]) -> bool:
         deadline_ms, _, records = lock
         held = records.is_acquired and records.deadline_ms == deadline_ms
         return held and records.last >= self.start_offset
@@ -432,14 +443,14 @@ class SharePartition:
         """Finish the records that were deleted from the start of the log."""
         if log_start_offset <= self.start_offset:
             return
-        self._flight.cut(log_start_offset)
+        self._flight.remove_below(log_start_offset)
         self.start_offset = log_start_offset
         self.end_offset = max(self.end_offset, log_start_offset)
-        self.move_start()
+        self.advance_start_offset()
 
-    def move_start(self) -> None:
+    def advance_start_offset(self) -> None:
         """Move the start offset past finished records."""
-        self.start_offset = self._flight.take_done(self.start_offset)
+        self.start_offset = self._flight.drop_leading_finished(self.start_offset)
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two calls."""
@@ -452,7 +463,7 @@ class SharePartition:
         assert self.start_offset <= self.next_fetch_offset() <= self.end_offset
 
 
-def _not_held(message: str) -> KafkaError:
+def _invalid_record_state_error(message: str) -> KafkaError:
     return KafkaError(ErrorCode.INVALID_RECORD_STATE, message)
 
 
@@ -461,7 +472,9 @@ def _check_holder(records: RecordRange, member_id: str) -> None:
     kind = "offset" if records.lot is None or records.lot.is_divided else "batch"
     if not records.is_acquired:
         state = "not acquired" if kind == "offset" else "not in the acquired state"
-        raise _not_held(f"The {kind} cannot be acknowledged. The {kind} is {state}.")
+        raise _invalid_record_state_error(
+            f"The {kind} cannot be acknowledged. The {kind} is {state}."
+        )
     if records.member_id != member_id:
         record = "offset" if kind == "offset" else "batch record"
-        raise _not_held(f"Member is not the owner of {record}")
+        raise _invalid_record_state_error(f"Member is not the owner of {record}")

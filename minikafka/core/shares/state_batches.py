@@ -71,11 +71,11 @@ def combine(
             heappop(open_)
         if open_:
             count, state, _ = open_[0]
-            _add(combined, StateBatch(first, end - 1, -state, -count))
+            _append_or_merge(combined, StateBatch(first, end - 1, -state, -count))
     return tuple(combined)
 
 
-def _add(combined: list[StateBatch], batch: StateBatch) -> None:
+def _append_or_merge(combined: list[StateBatch], batch: StateBatch) -> None:
     """Append a batch, merged into the last one if it continues it in the same state."""
     if combined and combined[-1].last + 1 == batch.first and combined[-1][2:] == batch[2:]:
         combined[-1] = combined[-1]._replace(last=batch.last)

@@ -89,9 +89,9 @@ def end_transaction(
     """
     pending = pending or metadata.state in PREPARED
     answer = (
-        _answer_v2(metadata, command, pending)
+        _next_state_or_error_v2(metadata, command, pending)
         if command.version >= V2
-        else _answer_v1(metadata, command, pending)
+        else _next_state_or_error_v1(metadata, command, pending)
     )
     if answer is _DONE:
         return None
@@ -103,10 +103,12 @@ def end_transaction(
         if new_producer_id is None:
             raise ProducerIdNeeded
         next_producer_id = new_producer_id
-    return metadata.prepared(answer, command.version, next_producer_id, timestamp_ms)
+    return metadata.prepare_commit_or_abort(
+        answer, command.version, next_producer_id, timestamp_ms
+    )
 
 
-def _answer_v1(
+def _next_state_or_error_v1(
     metadata: TransactionMetadata, command: EndTransaction, pending: bool
 ) -> TransactionState | ErrorCode:
     if metadata.producer_id != command.producer.producer_id:
@@ -118,12 +120,12 @@ def _answer_v1(
     return _V1[metadata.state, command.committed]
 
 
-def _answer_v2(
+def _next_state_or_error_v2(
     metadata: TransactionMetadata, command: EndTransaction, pending: bool
 ) -> TransactionState | ErrorCode:
     if pending:
         return _BUSY
-    after_overflow = _is_before_overflow(metadata, command.producer)
+    after_overflow = _is_retry_after_epoch_overflow(metadata, command.producer)
     if metadata.producer_id != command.producer.producer_id and not after_overflow:
         return ErrorCode.INVALID_PRODUCER_ID_MAPPING
     key = metadata.state, command.committed
@@ -135,7 +137,9 @@ def _answer_v2(
     return _V2_CURRENT[key]
 
 
-def _is_before_overflow(metadata: TransactionMetadata, producer: ProducerIdentity) -> bool:
+def _is_retry_after_epoch_overflow(
+    metadata: TransactionMetadata, producer: ProducerIdentity
+) -> bool:
     """Return True if a producer uses its last epoch from before its producer id changed."""
     return (
         metadata.previous_producer_id == producer.producer_id

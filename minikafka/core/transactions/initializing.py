@@ -22,7 +22,7 @@ from minikafka.core.transactions.transaction_commands import (
 )
 
 
-def check_form(command: InitProducerId, timeout_max_ms: int) -> None:
+def check_init_request(command: InitProducerId, timeout_max_ms: int) -> None:
     """Check the fields of a request that do not depend on any stored state.
 
     Raises:
@@ -60,16 +60,21 @@ def initialize(
     if pending or (metadata is not None and metadata.state in PREPARED):
         raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
     if metadata is None:
-        metadata = TransactionMetadata(_taken(new_producer_id), command.timeout_ms)
+        metadata = TransactionMetadata(
+            _require_producer_id(new_producer_id), command.timeout_ms
+        )
     expected = command.expected
-    if expected is not None and not _may_be(metadata, expected):
+    if expected is not None and not _is_valid_producer_id(metadata, expected):
         raise KafkaError(ErrorCode.PRODUCER_FENCED)
     if metadata.state is TransactionState.ONGOING:
-        return metadata.fenced(version, timestamp_ms)
+        return metadata.prepare_fencing_abort(version, timestamp_ms)
     if metadata.epoch_exhausted:
         if expected is None or expected.epoch == metadata.producer_epoch:
-            return metadata.rotated(
-                _taken(new_producer_id), command.timeout_ms, expected is not None, timestamp_ms
+            return metadata.with_new_producer_id(
+                _require_producer_id(new_producer_id),
+                command.timeout_ms,
+                expected is not None,
+                timestamp_ms,
             )
         # The last epoch is only for fencing; no producer has it.
         if (
@@ -78,16 +83,16 @@ def initialize(
         ):
             raise KafkaError(ErrorCode.PRODUCER_FENCED)
     expected_epoch = None if expected is None else expected.epoch
-    return metadata.bumped(command.timeout_ms, expected_epoch, timestamp_ms)
+    return metadata.with_bumped_epoch(command.timeout_ms, expected_epoch, timestamp_ms)
 
 
-def _taken(producer_id: ProducerId | None) -> ProducerId:
+def _require_producer_id(producer_id: ProducerId | None) -> ProducerId:
     if producer_id is None:
         raise ProducerIdNeeded
     return producer_id
 
 
-def _may_be(metadata: TransactionMetadata, expected: ProducerIdentity) -> bool:
+def _is_valid_producer_id(metadata: TransactionMetadata, expected: ProducerIdentity) -> bool:
     """Return True if this producer id may belong to the owner; the epoch is checked later.
 
     An owner whose epochs were exhausted may not have received its new producer id.

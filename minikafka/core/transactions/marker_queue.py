@@ -71,7 +71,7 @@ def outcome_of(error: ErrorCode) -> MarkerOutcome:
     return _OUTCOMES.get(error, MarkerOutcome.AGAIN)
 
 
-def by_leader(
+def group_by_leader(
     partitions: Iterable[TopicPartition],
     leader_of: Callable[[TopicPartition], BrokerId | None],
 ) -> tuple[Mapping[BrokerId, tuple[TopicPartition, ...]], tuple[TopicPartition, ...]]:

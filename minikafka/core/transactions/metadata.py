@@ -116,7 +116,7 @@ class TransactionMetadata(Struct, frozen=True):
         """True if the next producer needs another producer id."""
         return epoch_is_exhausted(self.producer_epoch)
 
-    def bumped(
+    def with_bumped_epoch(
         self, timeout_ms: int, expected_epoch: int | None, timestamp_ms: int
     ) -> TransactionMetadata:
         """Return the state with the next epoch, or with the current epoch if the owner retries.
@@ -138,9 +138,11 @@ class TransactionMetadata(Struct, frozen=True):
                 # `last_producer_epoch` to -1.
                 epoch = self.producer_epoch
                 last = self.last_producer_epoch
-        return self._initialized(self.producer_id, epoch, last, timeout_ms, timestamp_ms)
+        return self._transition_to_empty(
+            self.producer_id, epoch, last, timeout_ms, timestamp_ms
+        )
 
-    def rotated(
+    def with_new_producer_id(
         self, producer_id: ProducerId, timeout_ms: int, keeps_last: bool, timestamp_ms: int
     ) -> TransactionMetadata:
         """Return the state initialized with another producer id, at epoch 0.
@@ -149,12 +151,12 @@ class TransactionMetadata(Struct, frozen=True):
             keeps_last: the owner has sent its epoch, and may retry with it.
         """
         last = self.producer_epoch if keeps_last else NO_PRODUCER_EPOCH
-        return self._initialized(producer_id, 0, last, timeout_ms, timestamp_ms)
+        return self._transition_to_empty(producer_id, 0, last, timeout_ms, timestamp_ms)
 
-    def _initialized(
+    def _transition_to_empty(
         self, producer_id: ProducerId, epoch: int, last: int, timeout_ms: int, timestamp_ms: int
     ) -> TransactionMetadata:
-        return self._transit(
+        return self._transition_to(
             timestamp_ms,
             producer_id=producer_id,
             producer_epoch=epoch,
@@ -165,12 +167,12 @@ class TransactionMetadata(Struct, frozen=True):
             start_timestamp_ms=NO_TIMESTAMP,
         )
 
-    def added(
+    def with_partitions(
         self, partitions: Iterable[TopicPartition], version: int, timestamp_ms: int
     ) -> TransactionMetadata:
         """Return the state with more partitions; the first partitions begin the transaction."""
         begins = self.state in ENDED
-        return self._transit(
+        return self._transition_to(
             timestamp_ms,
             state=TransactionState.ONGOING,
             topic_partitions=tuple(sorted({*self.topic_partitions, *partitions})),
@@ -178,7 +180,7 @@ class TransactionMetadata(Struct, frozen=True):
             client_transaction_version=version,
         )
 
-    def prepared(
+    def prepare_commit_or_abort(
         self,
         state: TransactionState,
         version: int,
@@ -196,7 +198,7 @@ class TransactionMetadata(Struct, frozen=True):
         if version >= V2:
             epoch, last = min(epoch + 1, EPOCH_MAX), epoch
         never_began = self.state in ENDED
-        return self._transit(
+        return self._transition_to(
             timestamp_ms,
             state=state,
             producer_epoch=epoch,
@@ -206,26 +208,26 @@ class TransactionMetadata(Struct, frozen=True):
             client_transaction_version=version,
         )
 
-    def fenced(self, version: int, timestamp_ms: int) -> TransactionMetadata:
+    def prepare_fencing_abort(self, version: int, timestamp_ms: int) -> TransactionMetadata:
         """Return the state with the coordinator's abort, whose epoch fences the producer."""
         former = self
         # From version 2 on, every decision increases the epoch anyway.
         if version < V2:
             epoch = min(self.producer_epoch + 1, EPOCH_MAX)
             former = replace(self, producer_epoch=epoch, last_producer_epoch=NO_PRODUCER_EPOCH)
-        return former.prepared(
+        return former.prepare_commit_or_abort(
             TransactionState.PREPARE_ABORT, version, NO_PRODUCER_ID, timestamp_ms
         )
 
-    def completed(self, timestamp_ms: int) -> TransactionMetadata:
+    def complete_transaction(self, timestamp_ms: int) -> TransactionMetadata:
         """Return the state after all markers are written."""
         state = (
             TransactionState.COMPLETE_COMMIT
             if self.state is TransactionState.PREPARE_COMMIT
             else TransactionState.COMPLETE_ABORT
         )
-        producer_id, epoch = self.told
-        return self._transit(
+        producer_id, epoch = self.next_producer_identity
+        return self._transition_to(
             timestamp_ms,
             state=state,
             producer_id=producer_id,
@@ -235,13 +237,13 @@ class TransactionMetadata(Struct, frozen=True):
         )
 
     @property
-    def told(self) -> tuple[ProducerId, int]:
+    def next_producer_identity(self) -> tuple[ProducerId, int]:
         """The producer id and epoch of the owner's next transaction."""
         if self.client_transaction_version >= V2 and self.next_producer_id != NO_PRODUCER_ID:
             return self.next_producer_id, 0
         return self.producer_id, self.producer_epoch
 
-    def _transit(
+    def _transition_to(
         self, timestamp_ms: int, state: TransactionState, **changes: object
     ) -> TransactionMetadata:
         check_transition(self.state, state)

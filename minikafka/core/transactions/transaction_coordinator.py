@@ -27,7 +27,7 @@ from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.ending import end_transaction
-from minikafka.core.transactions.initializing import check_form, initialize
+from minikafka.core.transactions.initializing import check_init_request, initialize
 from minikafka.core.transactions.marker_queue import MarkersOwed
 from minikafka.core.transactions.metadata import (
     ENDED,
@@ -90,24 +90,24 @@ class TransactionCoordinator:
                 self._known[record.transactional_id] = record.metadata
 
     def commit(self, records: Iterable[TransactionRecord]) -> None:
-        """Queue the markers of committed decisions; during loading, `loaded` does this instead."""
+        """Queue the markers of committed decisions; during loading, `on_loaded` does this instead."""
         if not self._is_loaded:
             return
         for record in records:
             metadata = record.metadata
             if metadata is not None and metadata.state in PREPARED:
-                self._owe(record.transactional_id, metadata)
+                self._queue_markers(record.transactional_id, metadata)
 
-    def loaded(self, now: Moment) -> None:
+    def on_loaded(self, now: Moment) -> None:
         """Queue the markers of all decisions that the previous coordinator did not complete."""
         self._is_loaded = True
         self._next_abort_check_ms = now.ms + self._limits.abort_interval_ms
         self._next_expiry_check_ms = now.ms + self._limits.expiry_interval_ms
         for transactional_id, metadata in self._known.items():
             if metadata.state in PREPARED:
-                self._owe(transactional_id, metadata)
+                self._queue_markers(transactional_id, metadata)
 
-    def _owe(self, transactional_id: str, metadata: TransactionMetadata) -> None:
+    def _queue_markers(self, transactional_id: str, metadata: TransactionMetadata) -> None:
         """Queue the markers of a decided transaction."""
         self._owed[transactional_id] = MarkersOwed.of(transactional_id, metadata)
 
@@ -119,7 +119,7 @@ class TransactionCoordinator:
         self._unmarked.clear()
         self._timed_out.clear()
 
-    def take_owed(self) -> Sequence[MarkersOwed]:
+    def take_pending_markers(self) -> Sequence[MarkersOwed]:
         """Return the markers to write, and clear the queue."""
         owed = tuple(self._owed.values())
         self._owed.clear()
@@ -138,7 +138,7 @@ class TransactionCoordinator:
             ProducerIdNeeded: call again with a new producer id.
         """
         transactional_id = command.transactional_id
-        check_form(command, self._limits.timeout_max_ms)
+        check_init_request(command, self._limits.timeout_max_ms)
         after = initialize(
             self._known.get(transactional_id),
             command,
@@ -153,7 +153,7 @@ class TransactionCoordinator:
         else:
             identity = ProducerIdentity(after.producer_id, after.producer_epoch)
             answer = Initialized(ErrorCode.NONE, identity)
-        return self._step(transactional_id, after, answer)
+        return self._begin_transition(transactional_id, after, answer)
 
     def add_partitions(self, command: AddPartitions, now: Moment) -> Decision[None]:
         """Add partitions to the producer's transaction; the first ones begin it.
@@ -164,16 +164,19 @@ class TransactionCoordinator:
         """
         transactional_id = command.transactional_id
         # Checked before the owner: a producer may have the id and epoch that the step introduces.
-        if transactional_id in self._pending or self._of(transactional_id).state in PREPARED:
+        if (
+            transactional_id in self._pending
+            or self._get_metadata(transactional_id).state in PREPARED
+        ):
             raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
-        metadata = self._owned(transactional_id, command.producer)
+        metadata = self._get_metadata_for_producer(transactional_id, command.producer)
         if metadata.state is TransactionState.ONGOING and all(
             partition in metadata.topic_partitions for partition in command.partitions
         ):
             # A retry changes nothing, so it needs no record.
             return Decision((), None)
-        after = metadata.added(command.partitions, command.version, now.timestamp_ms)
-        return self._step(transactional_id, after, None)
+        after = metadata.with_partitions(command.partitions, command.version, now.timestamp_ms)
+        return self._begin_transition(transactional_id, after, None)
 
     def verify_partitions(self, command: AddPartitions) -> Mapping[TopicPartition, ErrorCode]:
         """Check which partitions are part of the producer's transaction (KIP-890).
@@ -181,7 +184,7 @@ class TransactionCoordinator:
         Raises:
             KafkaError: as `add_partitions`.
         """
-        metadata = self._owned(command.transactional_id, command.producer)
+        metadata = self._get_metadata_for_producer(command.transactional_id, command.producer)
         if metadata.state in PREPARED:
             raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
         return {
@@ -202,7 +205,7 @@ class TransactionCoordinator:
             ProducerIdNeeded: call again with a new producer id.
         """
         transactional_id = command.transactional_id
-        metadata = self._of(transactional_id)
+        metadata = self._get_metadata(transactional_id)
         after = end_transaction(
             metadata,
             command,
@@ -214,9 +217,13 @@ class TransactionCoordinator:
             return Decision((), ProducerIdentity(metadata.producer_id, metadata.producer_epoch))
         if self.on_command is not None:
             self.on_command(command)
-        return self._step(transactional_id, after, ProducerIdentity(*after.told))
+        return self._begin_transition(
+            transactional_id, after, ProducerIdentity(*after.next_producer_identity)
+        )
 
-    def mark(self, owed: MarkersOwed, left: tuple[TopicPartition, ...]) -> None:
+    def set_partitions_awaiting_markers(
+        self, owed: MarkersOwed, left: tuple[TopicPartition, ...]
+    ) -> None:
         """Note which partitions of a transaction still lack their marker, for `describe`."""
         self._unmarked[owed.transactional_id] = left
 
@@ -231,32 +238,36 @@ class TransactionCoordinator:
             != (owed.producer_id, owed.producer_epoch)
         ):
             return Decision((), None)
-        after = metadata.completed(now.timestamp_ms)
-        return self._step(owed.transactional_id, after, None)
+        after = metadata.complete_transaction(now.timestamp_ms)
+        return self._begin_transition(owed.transactional_id, after, None)
 
-    def _step(
+    def _begin_transition(
         self, transactional_id: str, after: TransactionMetadata | None, answer: T
     ) -> Decision[T]:
         """Return the decision; until it is settled, the transactional id accepts no other step."""
         self._pending[transactional_id] = None
         record = TransactionRecord(transactional_id, after)
-        on_commit = partial(self._settled, (transactional_id,))
+        on_commit = partial(self._clear_pending_transitions, (transactional_id,))
         return Decision((record,), answer, on_commit, replays=True)
 
-    def _settled(self, transactional_ids: Sequence[str], error: ErrorCode, now: Moment) -> None:
+    def _clear_pending_transitions(
+        self, transactional_ids: Sequence[str], error: ErrorCode, now: Moment
+    ) -> None:
         for transactional_id in transactional_ids:
             self._pending.pop(transactional_id, None)
 
-    def _of(self, transactional_id: str) -> TransactionMetadata:
+    def _get_metadata(self, transactional_id: str) -> TransactionMetadata:
         _check_id(transactional_id)
         metadata = self._known.get(transactional_id)
         if metadata is None:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
         return metadata
 
-    def _owned(self, transactional_id: str, producer: ProducerIdentity) -> TransactionMetadata:
+    def _get_metadata_for_producer(
+        self, transactional_id: str, producer: ProducerIdentity
+    ) -> TransactionMetadata:
         """Return the state of a transactional id; raise KafkaError unless `producer` owns it."""
-        metadata = self._of(transactional_id)
+        metadata = self._get_metadata(transactional_id)
         if metadata.producer_id != producer.producer_id:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
         if metadata.producer_epoch != producer.epoch:
@@ -324,18 +335,20 @@ class TransactionCoordinator:
             transactional_id = self._timed_out.popleft()
             # The transaction may have ended since it was queued.
             if self._is_timed_out(transactional_id, now):
-                after = self._known[transactional_id].fenced(self._version(), now.timestamp_ms)
-                return self._step(transactional_id, after, None)
+                after = self._known[transactional_id].prepare_fencing_abort(
+                    self._version(), now.timestamp_ms
+                )
+                return self._begin_transition(transactional_id, after, None)
         if now.ms >= self._next_expiry_check_ms:
-            return self._expire(now)
+            return self._expire_transactional_ids(now)
         return None
 
-    def check_now(self, now: Moment) -> None:
+    def schedule_expiry_check_now(self, now: Moment) -> None:
         """Make the next `tick` look for timeouts and unused ids, even if no check is due."""
         self._next_abort_check_ms = self._next_expiry_check_ms = now.ms
 
     @property
-    def is_ending(self) -> bool:
+    def is_writing_markers(self) -> bool:
         """True while markers of a decided transaction are being written."""
         return any(metadata.state in PREPARED for metadata in self._known.values())
 
@@ -348,7 +361,7 @@ class TransactionCoordinator:
             and metadata.start_timestamp_ms + metadata.timeout_ms < now.timestamp_ms
         )
 
-    def _expire(self, now: Moment) -> Decision[None] | None:
+    def _expire_transactional_ids(self, now: Moment) -> Decision[None] | None:
         """Delete a batch of expired ids; the last batch ends the check.
 
         The pause between batches prevents an endless loop if the log rejects the records.
@@ -370,7 +383,9 @@ class TransactionCoordinator:
         batch = tuple(expired[:_EXPIRED_MAX])
         self._pending.update(dict.fromkeys(batch))
         records = tuple(TransactionRecord(transactional_id, None) for transactional_id in batch)
-        return Decision(records, None, partial(self._settled, batch), replays=True)
+        return Decision(
+            records, None, partial(self._clear_pending_transitions, batch), replays=True
+        )
 
 
 def _check_id(transactional_id: str) -> None:

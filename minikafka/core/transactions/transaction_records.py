@@ -58,12 +58,12 @@ def encode_transaction(
         metadata.producer_id, metadata.producer_epoch, metadata.timeout_ms, metadata.state
     )
     times = _TIMES.pack(metadata.last_update_timestamp_ms, metadata.start_timestamp_ms)
-    partitions = _partitions(metadata, flexible=value_version > 0)
-    tags = _tags(metadata) if value_version > 0 else b""
+    partitions = _encode_partitions(metadata, flexible=value_version > 0)
+    tags = _encode_tagged_fields(metadata) if value_version > 0 else b""
     return key, INT16.pack(value_version) + head + partitions + times + tags
 
 
-def _partitions(metadata: TransactionMetadata, *, flexible: bool) -> bytes:
+def _encode_partitions(metadata: TransactionMetadata, *, flexible: bool) -> bytes:
     if metadata.state is TransactionState.EMPTY:
         return b"\0" if flexible else NULL_INT32
     topics = []
@@ -73,15 +73,17 @@ def _partitions(metadata: TransactionMetadata, *, flexible: bool) -> bytes:
         numbers = [INT32.pack(partition.partition) for partition in group]
         name = compact_bytes(topic) if flexible else legacy_string(topic)
         end = NO_TAGS if flexible else b""
-        topics.append(b"".join((name, _count(len(numbers), flexible), *numbers, end)))
-    return _count(len(topics), flexible) + b"".join(topics)
+        topics.append(
+            b"".join((name, _encode_array_length(len(numbers), flexible), *numbers, end))
+        )
+    return _encode_array_length(len(topics), flexible) + b"".join(topics)
 
 
-def _count(count: int, flexible: bool) -> bytes:
+def _encode_array_length(count: int, flexible: bool) -> bytes:
     return uvarint(count + 1) if flexible else INT32.pack(count)
 
 
-def _tags(metadata: TransactionMetadata) -> bytes:
+def _encode_tagged_fields(metadata: TransactionMetadata) -> bytes:
     tags: dict[int, bytes] = {}
     if metadata.previous_producer_id != NO_PRODUCER_ID:
         tags[_PREVIOUS_ID] = INT64.pack(metadata.previous_producer_id)
@@ -125,17 +127,17 @@ def _read_value(reader: RecordReader) -> TransactionMetadata:
         producer_id,
         timeout_ms,
         producer_epoch=epoch,
-        previous_producer_id=_tag(tags, _PREVIOUS_ID, NO_PRODUCER_ID),
-        next_producer_id=_tag(tags, _NEXT_ID, NO_PRODUCER_ID),
+        previous_producer_id=_read_tagged_int(tags, _PREVIOUS_ID, NO_PRODUCER_ID),
+        next_producer_id=_read_tagged_int(tags, _NEXT_ID, NO_PRODUCER_ID),
         state=state,
         topic_partitions=partitions,
         start_timestamp_ms=start_ms,
         last_update_timestamp_ms=last_update_ms,
-        client_transaction_version=_tag(tags, _CLIENT_VERSION, 0),
+        client_transaction_version=_read_tagged_int(tags, _CLIENT_VERSION, 0),
     )
 
 
-def _tag(tags: dict[int, bytes], tag: int, default: int) -> int:
+def _read_tagged_int(tags: dict[int, bytes], tag: int, default: int) -> int:
     data = tags.get(tag)
     return default if data is None else int.from_bytes(data, signed=True)
 

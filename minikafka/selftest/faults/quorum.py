@@ -124,7 +124,7 @@ def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
     for machine in machines:
         voters = machine.voter_set
         granted = sum(
-            voters.holds(other.node_id, other.directory_id)
+            voters.has_voter(other.node_id, other.directory_id)
             and is_up_to_date(machine.log_end, other.log_end)
             for other in machines
         )

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.core.groups import fencing
-from minikafka.core.groups.assignable_topics import pairs_of
+from minikafka.core.groups.assignable_topics import partition_pairs
 from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
@@ -16,15 +16,18 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wi
 
 def _grants_what_is_to_be_given_up() -> list[Patch]:
     def claim(self: Any, member: Any) -> None:
-        for place in pairs_of(member.assigned):
+        for place in partition_pairs(member.assigned):
             self.owners[place] = member.member_id
 
     def release(self: Any, member: Any) -> None:
-        for place in () if member is None else pairs_of(member.assigned):
+        for place in () if member is None else partition_pairs(member.assigned):
             if self.owners.get(place) == member.member_id:
                 del self.owners[place]
 
-    return [(ConsumerGroup, "_claim", claim), (ConsumerGroup, "_release", release)]
+    return [
+        (ConsumerGroup, "_claim_partitions", claim),
+        (ConsumerGroup, "_release_partitions", release),
+    ]
 
 
 def _fences_once() -> list[Patch]:
@@ -32,21 +35,21 @@ def _fences_once() -> list[Patch]:
         """Give the members no new session."""
 
     return [
-        (Timers, "schedule_until_taken", Timers.schedule),
-        (fencing, "_expect_again", expect_again),
+        (Timers, "schedule_until_committed", Timers.schedule),
+        (fencing, "_restart_missing_sessions", expect_again),
     ]
 
 
 def expect_first_session(table: Any, group: Any, member: Any, now: Any) -> None:
     """Start the session of a member, and never extend it."""
-    from minikafka.core.groups.fencing import expect_session
+    from minikafka.core.groups.fencing import schedule_session_timeout
 
     if not table.timers.is_set(("session", group.group_id, member.member_id)):
-        expect_session(table, group, member, now)
+        schedule_session_timeout(table, group, member, now)
 
 
 def _does_not_hear_heartbeats() -> list[Patch]:
-    return [(consumer_heartbeat, "expect_session", expect_first_session)]
+    return [(consumer_heartbeat, "schedule_session_timeout", expect_first_session)]
 
 
 _consumers = partial(with_groups, protocol="consumer", ancestor="KIP-848")
@@ -68,7 +71,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "revocation-unbounded": _consumers(
         "a member that does not give up its partitions keeps them for ever",
         ("L7",),
-        returning(consumer_change, "expect_revocation", None),
+        returning(consumer_change, "update_rebalance_timeout", None),
         ("stubborn_member", "member_pause"),
     ),
     "stale-epoch-commits": _consumers(

@@ -19,7 +19,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wr
 
 
 def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
-    real = leadership._changed
+    real = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
@@ -30,7 +30,7 @@ def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
 
     def lenient(self: Any, record: Any) -> None:
         """Apply the record with its wrong epoch. The real check would crash the brokers."""
-        partitions = self._topic(record.topic_id).partitions
+        partitions = self._topic_for_update(record.topic_id).partitions
         old = partitions[record.partition]
         gone = record.replicas and any(each not in record.replicas for each in old.replicas)
         right = old.leader_epoch + (record.leader != old.leader or bool(gone))
@@ -39,7 +39,10 @@ def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
         partitions[record.partition] = replace(taken, leader_epoch=record.leader_epoch)
 
     table = {**image_builder._APPLY, PartitionChanged: lenient}
-    return [(leadership, "_changed", _changed), (image_builder, "_APPLY", table)]
+    return [
+        (leadership, "_partition_change_record", _changed),
+        (image_builder, "_APPLY", table),
+    ]
 
 
 @wrapping(leadership, "elect")
@@ -54,7 +57,7 @@ def _elects_uncleanly_without_need(
     return leader, unclean
 
 
-@wrapping(alter_partition, "_problem")
+@wrapping(alter_partition, "_isr_change_error")
 def _ignores_the_partition_epoch(
     real: Any, image: Any, sender: int, partition: Any, change: Any
 ) -> Any:

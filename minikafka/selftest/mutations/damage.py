@@ -55,7 +55,7 @@ def _verifies_nothing() -> list[Patch]:
         """Leave the file as it is."""
 
     return [
-        (log_repair, "verification", verification),
+        (log_repair, "verify_and_repair", verification),
         (log_repair.LogRepair, "on_damage", on_damage),
     ]
 
@@ -70,7 +70,9 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "backup-leads": Mutation(
         "a broker leads with the logs of an old backup",
         ("S9",),
-        lambda: [(replica_manager, "is_vouched_for", lambda *arguments, has_elr: True)],
+        lambda: [
+            (replica_manager, "has_all_committed_records", lambda *arguments, has_elr: True)
+        ],
         ("old_backup",),
         profile="disks",
         config={"min.insync.replicas": 1},

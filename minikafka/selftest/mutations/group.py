@@ -122,7 +122,7 @@ def _lets_offsets_of_members_expire(table: Any, known: Any, group: Any, now: Any
     return gone, len(gone) == len(mine)
 
 
-@wrapping(rebalance, "generation_answer", membership)
+@wrapping(rebalance, "build_join_answer", membership)
 def _tells_leaders_of_some(real: Any, group: Any, member_id: str) -> Any:
     answer = real(group, member_id)
     return replace(answer, members=answer.members[:1])
@@ -189,7 +189,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M79": with_groups(
         "a member that never sends SyncGroup stays in the group",
         ("L7",),
-        returning(rebalance, "_schedule_sync", None),
+        returning(rebalance, "_schedule_sync_timeout", None),
         ("mute_leader",),
         ancestor="KAFKA-12890",
     ),
@@ -203,7 +203,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "heartbeat-unheard": with_groups(
         "heartbeats do not extend a session",
         ("G6",),
-        returning(syncing, "expect_heartbeat", None, committed_offsets),
+        returning(syncing, "schedule_heartbeat_timeout", None, committed_offsets),
         ("member_pause",),
         ancestor="KIP-62",
     ),

@@ -60,7 +60,7 @@ def _keeps_its_log_start() -> list[Patch]:
     ]
 
 
-@wrapping(PendingOffsets, "end")
+@wrapping(PendingOffsets, "end_transaction")
 def _commits_aborted_offsets(real: Any, self: Any, record: Any) -> Any:
     return real(self, replace(record, committed=True))
 
@@ -71,7 +71,7 @@ def _overlooks_new_subscriptions(real: Any, join: Any, member: Any) -> Any:
     return real(join, member)
 
 
-@wrapping(TransactionMetadata, "added")
+@wrapping(TransactionMetadata, "with_partitions")
 def _keeps_the_first_start_time(real: Any, self: Any, *arguments: Any) -> Any:
     after = real(self, *arguments)
     has_begun = self.start_timestamp_ms > 0

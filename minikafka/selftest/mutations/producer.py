@@ -36,7 +36,7 @@ def _noted_before_it_is_written(
             noted = Batch(batch.view)
             noted.last_offset += self.log.log_end_offset - noted.base_offset
             noted.base_offset = self.log.log_end_offset
-            self.log.producers.take(noted)
+            self.log.producers.apply_batch(noted)
         raise
 
 

@@ -37,7 +37,7 @@ from minikafka.selftest.mutations.mutation import (
 
 
 def _keeps_the_partition_epoch() -> list[Patch]:
-    real = leadership._changed
+    real = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
@@ -48,17 +48,20 @@ def _keeps_the_partition_epoch() -> list[Patch]:
 
     def lenient(self: Any, record: Any) -> None:
         """Apply the record with its wrong epoch. The real check would crash the brokers."""
-        partitions = self._topic(record.topic_id).partitions
+        partitions = self._topic_for_update(record.topic_id).partitions
         right = partitions[record.partition].partition_epoch + 1
         apply(self, replace(record, partition_epoch=right))
         taken = partitions[record.partition]
         partitions[record.partition] = replace(taken, partition_epoch=record.partition_epoch)
 
     table = {**image_builder._APPLY, PartitionChanged: lenient}
-    return [(leadership, "_changed", _changed), (image_builder, "_APPLY", table)]
+    return [
+        (leadership, "_partition_change_record", _changed),
+        (image_builder, "_APPLY", table),
+    ]
 
 
-@wrapping(leadership, "_changed")
+@wrapping(leadership, "_partition_change_record")
 def _leads_from_outside_its_isr(
     real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
@@ -67,7 +70,7 @@ def _leads_from_outside_its_isr(
     return real(topic_id, number, old, target, new)
 
 
-@wrapping(leadership, "_changed")
+@wrapping(leadership, "_partition_change_record")
 def _keeps_the_isr_eligible(
     real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:

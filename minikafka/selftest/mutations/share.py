@@ -38,7 +38,7 @@ def _does_not_fence_leaders(real: Any, self: Any, command: Any, now: Any) -> Any
     share = self._shares.get(command.key)
     if share is None or command.leader_epoch >= self._leader_epochs[command.key]:
         return real(self, command, now)
-    record = self._record(share, command, now, command.leader_epoch)
+    record = self._update_or_snapshot_record(share, command, now, command.leader_epoch)
     return Decision((record,), None)
 
 
@@ -76,13 +76,13 @@ def _ends_locks_early(real: Any, self: Any, now_ms: int) -> Any:
     return real(self, now_ms + 2_000)
 
 
-@wrapping(SharePartition, "_apply")
+@wrapping(SharePartition, "_apply_acknowledge_type")
 def _ignores_renewals(real: Any, self: Any, each: Any, kind: int, *arguments: Any) -> None:
     if kind != RENEW:
         real(self, each, kind, *arguments)
 
 
-@wrapping(SharePartition, "_leave")
+@wrapping(SharePartition, "_unlock_records")
 def _uncounts_releases(real: Any, self: Any, each: Any, state: Any) -> None:
     each.delivery_count = 0
     real(self, each, state)

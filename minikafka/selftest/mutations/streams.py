@@ -12,7 +12,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wi
 
 
 def _does_not_hear_heartbeats() -> list[Patch]:
-    return [(streams_heartbeat, "expect_session", expect_first_session)]
+    return [(streams_heartbeat, "schedule_session_timeout", expect_first_session)]
 
 
 _streams = partial(with_groups, profile="streams", protocol="streams", ancestor="KIP-1071")

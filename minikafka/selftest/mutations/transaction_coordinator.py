@@ -32,10 +32,10 @@ def accepts_late_ends() -> list[Patch]:
     return [(ending, "_V2_RETRY", ending._V1)]
 
 
-@replacing(TransactionMetadata, "fenced")
+@replacing(TransactionMetadata, "prepare_fencing_abort")
 def _times_out_without_fencing(self: Any, version: int, timestamp_ms: int) -> Any:
     state = TransactionState.PREPARE_ABORT
-    return self.prepared(state, 0, NO_PRODUCER_ID, timestamp_ms)
+    return self.prepare_commit_or_abort(state, 0, NO_PRODUCER_ID, timestamp_ms)
 
 
 @wrapping(TransactionCoordinator, "end_transaction")
@@ -44,17 +44,17 @@ def _owes_what_is_not_committed(
 ) -> Any:
     decision = real(self, command, new_producer_id, now)
     for record in decision.records:
-        self._owe(record.transactional_id, record.metadata)
+        self._queue_markers(record.transactional_id, record.metadata)
     return decision
 
 
-@wrapping(TransactionCoordinator, "loaded")
+@wrapping(TransactionCoordinator, "on_loaded")
 def _decides_anew(real: Any, self: Any, now: Any) -> None:
     real(self, now)
     self._owed = {key: replace(owed, committed=False) for key, owed in self._owed.items()}
 
 
-@wrapping(TransactionCoordinator, "loaded")
+@wrapping(TransactionCoordinator, "on_loaded")
 def _forgets_what_is_owed(real: Any, self: Any, now: Any) -> None:
     real(self, now)
     self._owed.clear()

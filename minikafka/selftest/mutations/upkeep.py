@@ -31,7 +31,7 @@ def _expires_offsets_since_their_commit(
     return bool(timestamp_ms - value.commit_timestamp_ms >= retention_ms)
 
 
-@replacing(retention, "_expired")
+@replacing(retention, "_is_segment_expired")
 def _measures_age_from_the_first_record(
     segment: Any, config: Any, now_timestamp_ms: int, lead_ms: Any
 ) -> bool:
@@ -62,7 +62,7 @@ def _expires_producers_in_transactions(
             del self.entries[producer_id]
 
 
-@wrapping(TransactionMetadata, "_transit")
+@wrapping(TransactionMetadata, "_transition_to")
 def _counts_only_the_first_use(
     real: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
 ) -> Any:
@@ -78,7 +78,7 @@ def _drops_tombstones_at_once(
     return real(batch, newest, now_timestamp_ms, 0)
 
 
-@wrapping(ShareCoordinator, "_record")
+@wrapping(ShareCoordinator, "_update_or_snapshot_record")
 def _stores_only_the_last_change(
     real: Any, self: Any, share: Any, command: Any, now: Any, leader_epoch: int
 ) -> Any:

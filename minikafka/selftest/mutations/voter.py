@@ -55,7 +55,7 @@ def _changes_two_votes_at_once() -> list[Patch]:
     def remove_voter(voters: Any, voter_id: int, directory_id: Any) -> Any:
         """Remove a second voter too, because a RemoveRaftVoter request can name only one."""
         left = real(voters, voter_id, directory_id)
-        return left.minus(left.ids[-1]) if len(left) > 1 else left
+        return left.without_voter(left.ids[-1]) if len(left) > 1 else left
 
     return [
         (duties, "check_change", check_change),
@@ -65,7 +65,7 @@ def _changes_two_votes_at_once() -> list[Patch]:
 
 def _goes_by_committed_voters() -> list[Patch]:
     def voter_set(self: Any) -> Any:
-        return self.history.below(max(0, self.log.high_watermark))
+        return self.history.voters_before(max(0, self.log.high_watermark))
 
     return [
         (EpochKeeper, "voter_set", property(voter_set)),
@@ -73,7 +73,7 @@ def _goes_by_committed_voters() -> list[Patch]:
         (
             EpochKeeper,
             "is_voter",
-            property(lambda self: self.voter_set.holds(self.node_id, self.directory_id)),
+            property(lambda self: self.voter_set.has_voter(self.node_id, self.directory_id)),
         ),
     ]
 

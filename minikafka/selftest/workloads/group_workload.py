@@ -319,7 +319,7 @@ class GroupWorkload:
         return f"of {len(self._places)} partitions only these are assigned: {sorted(owned)}"
 
     def _lag(self, coordinator: GroupCoordinatorRunner, group_id: str) -> str | None:
-        committed = coordinator.coordinator.committed(group_id)
+        committed = coordinator.coordinator.committed_offsets_of(group_id)
         for place in self._places:
             partition = self._simulation.invariants.model.led(place)
             if partition is None:

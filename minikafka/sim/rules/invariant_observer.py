@@ -12,7 +12,7 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
 from minikafka.core.log.damage.holes import is_placeholder
-from minikafka.core.log.directory import mark_file
+from minikafka.core.log.directory import missing_records_file
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
@@ -113,7 +113,7 @@ class InvariantObserver:
         if old is not None and losses > old.disk_losses and _may_lack_earlier(log, old.log):
             expected.note_loss(self._id, 0, old.end)
         if losses and (disk := self._model.files.get(self._id)) is not None:
-            if disk.content(mark_file(log.name)):
+            if disk.content(missing_records_file(log.name)):
                 expected.note_loss(self._id, 0, chain.end)  # as a follower, it starts again
             for hole in log.holes[:1]:
                 if hole.start <= log.log_start_offset and not any(

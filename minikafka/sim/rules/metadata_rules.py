@@ -69,7 +69,7 @@ def _looked_at(applied: ApplyEvent) -> Iterator[tuple[TopicPartition, PartitionI
     delta = applied.delta
     names = delta.partitions_changed
     if delta.brokers_changed:
-        names = image.everything().partitions_changed
+        names = image.full_delta().partitions_changed
     for name in names:
         partition = image.partition(name)
         if partition is not None:

@@ -188,7 +188,7 @@ def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     release = NEWEST_RELEASE if broker is None else broker.config.release
     ids = [group.group_id for group in coordinator.groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
-        for partition, value in coordinator.committed(group_id).items():
+        for partition, value in coordinator.committed_offsets_of(group_id).items():
             if _as_stored(value, release) not in event.offsets.commits.get(
                 (group_id, partition), ()
             ):

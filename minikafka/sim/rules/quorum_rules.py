@@ -145,7 +145,9 @@ def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
     if granted is None or not granted.pre_vote:
         return None
     machine = answer.broker.quorum.machine
-    if machine.role is Role.LEADER or (machine.role is Role.FOLLOWER and machine.hears_leader):
+    if machine.role is Role.LEADER or (
+        machine.role is Role.FOLLOWER and machine.has_fetched_from_leader
+    ):
         return (
             f"node {machine.node_id} grants a pre-vote to {granted.replica_id} while it is "
             f"{machine.role.value} in epoch {machine.epoch}"

@@ -69,7 +69,7 @@ def _given(answer: Answer) -> Iterator[_Given]:
             share = answer.model.shares.of(key)
             for batch in each["acquired_records"]:
                 for offset in range(batch["first_offset"], batch["last_offset"] + 1):
-                    holder = live.share.holder(offset)
+                    holder = live.share.lock_holder(offset)
                     if holder is not None and holder[0] == request.member_id:
                         count = batch["delivery_count"]
                         yield _Given(key, share, live, offset, count, holder[1])
@@ -177,7 +177,7 @@ def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
         if key.group_id != request.group_id or live is None or live.share is None:
             continue
         for offset, hold in share.holds.items():
-            holder = live.share.holder(offset)
+            holder = live.share.lock_holder(offset)
             held = holder is not None and holder[0] == request.member_id
             if held and hold.live is live and hold.member_id == request.member_id:
                 text = (

@@ -10,12 +10,12 @@ from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.groups.classic.rebalance import (
+    build_join_answer,
     complete_join_phase,
-    expect_heartbeat,
-    generation_answer,
     maybe_complete_join,
     prepare_rebalance,
     rebalance_or_complete_join,
+    schedule_heartbeat_timeout,
 )
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
@@ -55,7 +55,7 @@ class _Join:
         self.answer.set(JoinAnswer(error, member_id))
         return NOTHING
 
-    def add(self, member_id: str) -> Decision[None]:
+    def add_member(self, member_id: str) -> Decision[None]:
         """Add a new member and start a rebalance."""
         command = self.command
         group = self.group
@@ -77,10 +77,12 @@ class _Join:
             group.new_member_added = True
         group.add(member, self.answer)
         # A new member sends no heartbeats while it waits, so its session timeout cannot apply.
-        expect_heartbeat(self.table, group, member, self.now, NEW_MEMBER_JOIN_TIMEOUT_MS)
+        schedule_heartbeat_timeout(
+            self.table, group, member, self.now, NEW_MEMBER_JOIN_TIMEOUT_MS
+        )
         return rebalance_or_complete_join(self.table, group, self.now)
 
-    def update(self, member: ClassicGroupMember) -> None:
+    def update_member(self, member: ClassicGroupMember) -> None:
         """Store the member's new settings, and keep its response until the join phase ends."""
         command = self.command
         member.protocols = command.protocols
@@ -90,7 +92,7 @@ class _Join:
 
     def update_and_rebalance(self, member: ClassicGroupMember) -> Decision[None]:
         """Update a member that joined again, and start a rebalance or continue the current one."""
-        self.update(member)
+        self.update_member(member)
         return rebalance_or_complete_join(self.table, self.group, self.now)
 
 
@@ -119,13 +121,13 @@ def join_group(
         table.timers.cancel(("heartbeat", group.group_id, command.member_id))
         decision = join.refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER)
     elif unknown:
-        decision = _join_new(join)
+        decision = _join_new_member(join)
     else:
-        decision = _join_known(join)
-    return _first_record(join) if created and not decision.records else decision
+        decision = _join_existing_member(join)
+    return _store_new_group(join) if created and not decision.records else decision
 
 
-def _first_record(join: _Join) -> Decision[None]:
+def _store_new_group(join: _Join) -> Decision[None]:
     """Return the record of a new group, if joining did not write one."""
     table = join.table
     group = join.group
@@ -142,7 +144,7 @@ def _first_record(join: _Join) -> Decision[None]:
                 member.complete_join(JoinAnswer(error, UNKNOWN_MEMBER))
         if alone and table.groups.get(group.group_id) is group:
             # A group with other members continues, because the record can still be committed.
-            table.drop(group.group_id)
+            table.remove_classic_group(group.group_id)
         if not answer.done:
             answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
 
@@ -165,32 +167,32 @@ def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
     return member is not None or len(group.members) < limit
 
 
-def _join_new(join: _Join) -> Decision[None]:
+def _join_new_member(join: _Join) -> Decision[None]:
     command = join.command
     group = join.group
     table = join.table
     if group.state is GroupState.DEAD:
         return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER)
-    if not group.supports(command.protocol_type, command.protocols):
+    if not group.supports_protocols(command.protocol_type, command.protocols):
         return join.refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER)
     instance_id = command.group_instance_id
     if instance_id is not None:
         member_id = table.new_member_id(instance_id)
         if instance_id in group.static_members:
-            return _replace_static(join, instance_id, member_id)
-        return join.add(member_id)
+            return _replace_static_member(join, instance_id, member_id)
+        return join.add_member(member_id)
     member_id = table.new_member_id(command.client_id)
     if not command.requires_known_member_id:
-        return join.add(member_id)
+        return join.add_member(member_id)
     # KIP-394: a client that never got this id must not block the rebalance.
     group.pending_joins[member_id] = None
     deadline_ms = join.now.ms + command.session_timeout_ms
     key = ("heartbeat", group.group_id, member_id)
-    table.timers.schedule(key, deadline_ms, lambda now: _expire_pending(table, key, now))
+    table.timers.schedule(key, deadline_ms, lambda now: _expire_pending_member(table, key, now))
     return join.refuse(ErrorCode.MEMBER_ID_REQUIRED, member_id)
 
 
-def _expire_pending(
+def _expire_pending_member(
     table: GroupTable, key: tuple[str, str, str], now: Moment
 ) -> Decision[None]:
     """Remove a member id that no JoinGroup used in time."""
@@ -204,19 +206,19 @@ def _expire_pending(
     return NOTHING
 
 
-def _join_known(join: _Join) -> Decision[None]:
+def _join_existing_member(join: _Join) -> Decision[None]:
     command = join.command
     group = join.group
     member_id = command.member_id
     if group.state is GroupState.DEAD:
         return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, member_id)
-    if not group.supports(command.protocol_type, command.protocols):
+    if not group.supports_protocols(command.protocol_type, command.protocols):
         return join.refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, member_id)
     if member_id in group.pending_joins:
         if command.group_instance_id is not None:
             # The id was given to a dynamic member; Kafka fails on it (UNKNOWN_SERVER_ERROR).
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
-        return join.add(member_id)
+        return join.add_member(member_id)
     try:
         group.check_member(member_id, command.group_instance_id)
     except KafkaError as error:
@@ -235,13 +237,13 @@ def _rejoin(join: _Join, member: ClassicGroupMember) -> Decision[None]:
         if not same:
             return join.update_and_rebalance(member)
         # The member may not have received the last response.
-        join.answer.set(generation_answer(group, member.member_id))
+        join.answer.set(build_join_answer(group, member.member_id))
         return NOTHING
     if group.state is GroupState.STABLE:
         if leads or not same:
             # The leader joins again to assign new partitions.
             return join.update_and_rebalance(member)
-        join.answer.set(generation_answer(group, member.member_id))
+        join.answer.set(build_join_answer(group, member.member_id))
         return NOTHING
     return join.refuse(ErrorCode.UNKNOWN_MEMBER_ID, member.member_id)
 
@@ -249,7 +251,7 @@ def _rejoin(join: _Join, member: ClassicGroupMember) -> Decision[None]:
 # --- static members ----------------------------------------------------------------------
 
 
-def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None]:
+def _replace_static_member(join: _Join, instance_id: str, new_id: str) -> Decision[None]:
     """Give a static member that joins without its member id a new one (KIP-345).
 
     The new member id replaces the old id. In a stable group the member keeps the assignment,
@@ -262,12 +264,12 @@ def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None
     old = group.members[old_id]
     old_leader = group.leader
     member = group.replace_static(instance_id, old_id, new_id)
-    expect_heartbeat(table, group, member, now)
-    join.update(member)
+    schedule_heartbeat_timeout(table, group, member, now)
+    join.update_member(member)
     if group.state is GroupState.STABLE:
         if group.protocol_name != group.select_protocol():
             return rebalance_or_complete_join(table, group, now)
-        return _store_static(join, old, member, old_leader)
+        return _store_replaced_static_member(join, old, member, old_leader)
     if group.state is GroupState.COMPLETING_REBALANCE:
         # The leader may be computing an assignment for the old id.
         return prepare_rebalance(table, group, now)
@@ -276,7 +278,7 @@ def _replace_static(join: _Join, instance_id: str, new_id: str) -> Decision[None
     return maybe_complete_join(table, group, now)
 
 
-def _store_static(
+def _store_replaced_static_member(
     join: _Join, old: ClassicGroupMember, member: ClassicGroupMember, old_leader: str | None
 ) -> Decision[None]:
     group = join.group
@@ -287,22 +289,22 @@ def _store_static(
         if group.members.get(member.member_id) is not member:
             return
         if error is not ErrorCode.NONE:
-            _put_back(join, old, member, error, now)
+            _revert_static_replacement(join, old, member, error, now)
             return
-        answer = generation_answer(group, member.member_id)
+        answer = build_join_answer(group, member.member_id)
         leads = group.leader == member.member_id
         if command.supports_skip_assignment:
             # KIP-814: the response names the leader, and sets `skip_assignment`.
-            answer = _with(answer, skip_assignment=leads)
+            answer = _copy_join_answer(answer, skip_assignment=leads)
         else:
             # The response must not name this member as leader, or it would compute an assignment.
-            answer = _with(answer, leader=old_leader or "", members=())
+            answer = _copy_join_answer(answer, leader=old_leader or "", members=())
         member.complete_join(answer)
 
-    return Decision((group.record(assignment),), None, on_commit)
+    return Decision((group.metadata_record(assignment),), None, on_commit)
 
 
-def _put_back(
+def _revert_static_replacement(
     join: _Join,
     old: ClassicGroupMember,
     member: ClassicGroupMember,
@@ -313,19 +315,19 @@ def _put_back(
     group = join.group
     instance_id = old.group_instance_id
     assert instance_id is not None
-    generation = generation_answer(group, UNKNOWN_MEMBER)
+    generation = build_join_answer(group, UNKNOWN_MEMBER)
     waiting = member.awaiting_join
     member.awaiting_join = None
     restored = group.replace_static(instance_id, member.member_id, old.member_id)
     restored.protocols = old.protocols
     restored.rebalance_timeout_ms = old.rebalance_timeout_ms
     restored.session_timeout_ms = old.session_timeout_ms
-    expect_heartbeat(join.table, group, restored, now)
+    schedule_heartbeat_timeout(join.table, group, restored, now)
     if waiting is not None and not waiting.done:
-        waiting.set(_with(generation, error=error))
+        waiting.set(_copy_join_answer(generation, error=error))
 
 
-def _with(
+def _copy_join_answer(
     answer: JoinAnswer,
     *,
     error: ErrorCode | None = None,

@@ -46,18 +46,18 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
         # Members tend to start together, and each would cause its own rebalance (KIP-134).
         delay_ms = table.limits.group_initial_rebalance_delay_ms
         left_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
-        _schedule_initial(table, group_id, delay_ms, left_ms, now)
+        _schedule_initial_delay(table, group_id, delay_ms, left_ms, now)
         return NOTHING
     if group.has_all_joined():
         return complete_join_phase(table, group, now)
-    _schedule_join(table, group, now)
+    _schedule_join_timeout(table, group, now)
     return NOTHING
 
 
-def _schedule_initial(
+def _schedule_initial_delay(
     table: GroupTable, group_id: str, delay_ms: int, left_ms: int, now: Moment
 ) -> None:
-    def end_or_go_on(then: Moment) -> Decision[None]:
+    def complete_or_extend_delay(then: Moment) -> Decision[None]:
         group = table.groups.get(group_id)
         if group is None:
             return NOTHING
@@ -65,19 +65,19 @@ def _schedule_initial(
             return complete_join_phase(table, group, then)
         group.new_member_added = False
         next_ms = min(table.limits.group_initial_rebalance_delay_ms, left_ms)
-        _schedule_initial(table, group_id, next_ms, max(left_ms - delay_ms, 0), then)
+        _schedule_initial_delay(table, group_id, next_ms, max(left_ms - delay_ms, 0), then)
         return NOTHING
 
-    table.timers.schedule(("join", group_id), now.ms + delay_ms, end_or_go_on)
+    table.timers.schedule(("join", group_id), now.ms + delay_ms, complete_or_extend_delay)
 
 
-def _schedule_join(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
-    def end(then: Moment) -> Decision[None]:
+def _schedule_join_timeout(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
+    def on_join_timeout(then: Moment) -> Decision[None]:
         current = table.groups.get(group.group_id)
         return NOTHING if current is None else complete_join_phase(table, current, then)
 
     deadline_ms = now.ms + group.rebalance_timeout_ms()
-    table.timers.schedule(("join", group.group_id), deadline_ms, end)
+    table.timers.schedule(("join", group.group_id), deadline_ms, on_join_timeout)
 
 
 def maybe_complete_join(table: GroupTable, group: ClassicGroup, now: Moment) -> Decision[None]:
@@ -106,30 +106,32 @@ def complete_join_phase(table: GroupTable, group: ClassicGroup, now: Moment) -> 
         return NOTHING
     if not group.elect_joined_leader() and group.members:
         # Only static members that have not joined are left. They stay until their sessions expire.
-        _schedule_join(table, group, now)
+        _schedule_join_timeout(table, group, now)
         return NOTHING
     group.begin_generation(now.timestamp_ms)
     if group.state is GroupState.EMPTY:
-        return Decision((group.record({}),), None, _ignore)
+        return Decision((group.metadata_record({}),), None, _ignore_commit_result)
     for member in group.members.values():
-        member.complete_join(generation_answer(group, member.member_id))
-        expect_heartbeat(table, group, member, now)
+        member.complete_join(build_join_answer(group, member.member_id))
+        schedule_heartbeat_timeout(table, group, member, now)
         member.is_new = False
         group.pending_syncs[member.member_id] = None
-    _schedule_sync(table, group, now)
+    _schedule_sync_timeout(table, group, now)
     return NOTHING
 
 
-def _ignore(error: ErrorCode, now: Moment) -> None:
+def _ignore_commit_result(error: ErrorCode, now: Moment) -> None:
     # A failed write is harmless: a new coordinator would load the previous generation, whose
     # members then expire.
     return
 
 
-def generation_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
+def build_join_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
     """Return a member's JoinGroup response. The group leader's response has all members."""
     leads = group.leader == member_id
-    members = tuple(member.joined(group.protocol_name) for member in group.members.values())
+    members = tuple(
+        member.to_joined_member(group.protocol_name) for member in group.members.values()
+    )
     return JoinAnswer(
         ErrorCode.NONE,
         member_id,
@@ -141,7 +143,7 @@ def generation_answer(group: ClassicGroup, member_id: str) -> JoinAnswer:
     )
 
 
-def _schedule_sync(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
+def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
     """Remove members that do not send SyncGroup in time, or all others would wait (KAFKA-12890)."""
     group_id = group.group_id
     generation_id = group.generation_id
@@ -189,13 +191,13 @@ def send_assignment(
             member.assignment,
         )
         if member.complete_sync(answer):
-            expect_heartbeat(table, group, member, now)
+            schedule_heartbeat_timeout(table, group, member, now)
 
 
 # --- sessions ----------------------------------------------------------------------------
 
 
-def expect_heartbeat(
+def schedule_heartbeat_timeout(
     table: GroupTable,
     group: ClassicGroup,
     member: ClassicGroupMember,

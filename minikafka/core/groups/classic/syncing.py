@@ -9,9 +9,9 @@ from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.classic.rebalance import (
-    expect_heartbeat,
     rebalance_or_complete_join,
     reset_assignment,
+    schedule_heartbeat_timeout,
     send_assignment,
 )
 from minikafka.core.groups.group_commands import Heartbeat, SyncAnswer, SyncGroup
@@ -27,7 +27,7 @@ def sync_group(
     if group is None or group.state is GroupState.EMPTY:
         answer.set(SyncAnswer(ErrorCode.UNKNOWN_MEMBER_ID))
         return NOTHING
-    error = _refusal(group, command)
+    error = _sync_request_error(group, command)
     if error is ErrorCode.NONE and group.state is GroupState.PREPARING_REBALANCE:
         error = ErrorCode.REBALANCE_IN_PROGRESS
     if error is not ErrorCode.NONE:
@@ -51,7 +51,7 @@ def sync_group(
     return _store_assignment(table, group, command)
 
 
-def _refusal(group: ClassicGroup, command: SyncGroup) -> ErrorCode:
+def _sync_request_error(group: ClassicGroup, command: SyncGroup) -> ErrorCode:
     if group.state is GroupState.DEAD:
         return ErrorCode.COORDINATOR_NOT_AVAILABLE
     try:
@@ -93,7 +93,7 @@ def _store_assignment(
         send_assignment(table, group, ErrorCode.NONE, now)
         group.transition_to(GroupState.STABLE, now.timestamp_ms)
 
-    return Decision((group.record(assignment),), None, on_commit)
+    return Decision((group.metadata_record(assignment),), None, on_commit)
 
 
 def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
@@ -110,7 +110,7 @@ def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[Er
     group.check_member(command.member_id, command.group_instance_id)
     if command.generation_id != group.generation_id:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
-    expect_heartbeat(table, group, group.members[command.member_id], now)
+    schedule_heartbeat_timeout(table, group, group.members[command.member_id], now)
     if group.state is GroupState.PREPARING_REBALANCE:
         # The coordinator cannot call its members, so this error is how they learn to rejoin.
         return Decision((), ErrorCode.REBALANCE_IN_PROGRESS)

@@ -13,13 +13,17 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.consumer.consumer_change import Change, static_member
+from minikafka.core.groups.consumer.consumer_change import Change, join_static_member
 from minikafka.core.groups.embedded_protocol import (
     Subscription,
     assignment_bytes,
     read_subscription,
 )
-from minikafka.core.groups.fencing import expect_session, fence_members, schedule_fencing
+from minikafka.core.groups.fencing import (
+    fence_members,
+    schedule_fencing,
+    schedule_session_timeout,
+)
 from minikafka.core.groups.group_commands import (
     UNKNOWN_MEMBER,
     Heartbeat,
@@ -31,11 +35,11 @@ from minikafka.core.groups.group_commands import (
     SyncGroup,
 )
 from minikafka.core.groups.group_migration import (
-    by_topic_id,
-    classic_records,
-    classic_resumes,
+    downgrade_records,
     may_downgrade,
-    with_names,
+    partitions_by_topic_id,
+    partitions_by_topic_name,
+    resume_downgraded_group,
 )
 from minikafka.core.groups.records.consumer_group_records import ClassicMemberMetadata
 from minikafka.core.groups.records.group_records import GroupRecord
@@ -51,7 +55,7 @@ _JOIN = "member-join"
 _SYNC = "member-sync"
 
 
-def join_mixed(
+def join_classic_member(
     table: GroupTable,
     group: ConsumerGroup,
     command: JoinGroup,
@@ -76,31 +80,31 @@ def _join(
     unknown = command.member_id == UNKNOWN_MEMBER
     member_id = table.new_uuid() if unknown else command.member_id
     instance_id = command.group_instance_id
-    _check_joining(table, group, command, member_id)
+    _check_can_join(table, group, command, member_id)
     if unknown and instance_id is None and command.requires_known_member_id:
         answer.set(JoinAnswer(ErrorCode.MEMBER_ID_REQUIRED, member_id))
         return NOTHING
     records: list[GroupRecord] = []
     holder = group.static_member(instance_id)
-    member = _member(group, member_id, command, records)
+    member = _get_or_create_member(group, member_id, command, records)
     subscription = read_subscription(command.protocols[0].metadata)
     if subscription is None:
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    updated = _updated(member, command, subscription)
+    updated = _with_join_settings(member, command, subscription)
     downgrades = (
         holder is not None
         and holder.classic is None
         and may_downgrade(table, group, (holder.member_id,), joining=1)
     )
     change = Change(table, group, member, updated, records, now, command.may_describe)
-    owned = by_topic_id(subscription.owned, table.topics)
-    rebalances = downgrades and group.assignment_epoch < change.next_epoch()
+    owned = partitions_by_topic_id(subscription.owned, table.topics)
+    rebalances = downgrades and group.assignment_epoch < change.maybe_bump_group_epoch()
     if not downgrades:
-        updated = change.carry_out(owned)
+        updated = change.update_and_reconcile(owned)
     elif not rebalances:
-        updated = change.follow_target(owned)
+        updated = change.reconcile_to_current_target(owned)
     if downgrades and holder is not None:
-        records += classic_records(table, group, (), now, (holder.member_id, updated))
+        records += downgrade_records(table, group, (), now, (holder.member_id, updated))
 
     def on_commit(error: ErrorCode, then: Moment) -> None:
         if error is not ErrorCode.NONE:
@@ -108,9 +112,9 @@ def _join(
             return
         table.timers.cancel((_JOIN, group.group_id, updated.member_id))
         if downgrades:
-            classic_resumes(table, group.group_id, then, rebalances=rebalances)
+            resume_downgraded_group(table, group.group_id, then, rebalances=rebalances)
         else:
-            expect_session(table, group, updated, then)
+            schedule_session_timeout(table, group, updated, then)
             deadline_ms = then.ms + updated.rebalance_timeout_ms
             schedule_fencing(table, _SYNC, group.group_id, updated.member_id, deadline_ms)
         answer.set(
@@ -126,7 +130,7 @@ def _join(
     return Decision(tuple(records), None, on_commit, replays=True)
 
 
-def _member(
+def _get_or_create_member(
     group: ConsumerGroup, member_id: str, command: JoinGroup, records: list[GroupRecord]
 ) -> ConsumerMember:
     """Return the member that joins. It can be new, known, or replace a static one."""
@@ -134,11 +138,11 @@ def _member(
     if instance_id is None:
         return group.members.get(member_id) or ConsumerMember(member_id)
     if command.member_id == UNKNOWN_MEMBER:
-        return static_member(group, member_id, instance_id, records, speaks_classic=True)
+        return join_static_member(group, member_id, instance_id, records, speaks_classic=True)
     return group.member(member_id, instance_id)
 
 
-def _updated(
+def _with_join_settings(
     member: ConsumerMember, command: JoinGroup, subscription: Subscription
 ) -> ConsumerMember:
     """Return the member with the settings of this request."""
@@ -156,7 +160,7 @@ def _updated(
     )
 
 
-def _check_joining(
+def _check_can_join(
     table: GroupTable, group: ConsumerGroup, command: JoinGroup, member_id: str
 ) -> None:
     """Check that a classic member can join this group.
@@ -167,7 +171,7 @@ def _check_joining(
     limits = table.limits.consumer
     if not (limits.upgrades or limits.downgrades):
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    group.check_room(member_id, command.group_instance_id, limits.max_size)
+    group.check_max_size(member_id, command.group_instance_id, limits.max_size)
     _check_protocols(group, command)
 
 
@@ -182,13 +186,15 @@ def _check_protocols(group: ConsumerGroup, command: JoinGroup) -> None:
             protocols = () if member.classic is None else member.classic.protocols
             for name in dict.fromkeys(name for name, _ in protocols):
                 counts[name] = counts.get(name, 0) + 1
-        total = group.classic_count
+        total = group.classic_member_count
         if any(counts.get(protocol.name, 0) == total for protocol in command.protocols):
             return
     raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
 
 
-def _classic(group: ConsumerGroup, member_id: str, instance_id: str | None) -> ConsumerMember:
+def _get_classic_member(
+    group: ConsumerGroup, member_id: str, instance_id: str | None
+) -> ConsumerMember:
     """Return a classic member by its ids.
 
     Raises:
@@ -203,7 +209,7 @@ def _classic(group: ConsumerGroup, member_id: str, instance_id: str | None) -> C
     return member
 
 
-def sync_mixed(
+def sync_classic_member(
     table: GroupTable,
     group: ConsumerGroup,
     command: SyncGroup,
@@ -212,7 +218,7 @@ def sync_mixed(
 ) -> Decision[None]:
     """Return the current assignment of a classic member."""
     try:
-        member = _checked_sync(table, group, command, now)
+        member = _validate_sync(table, group, command, now)
     except KafkaError as refusal:
         answer.set(SyncAnswer(refusal.code))
         return NOTHING
@@ -222,12 +228,12 @@ def sync_mixed(
             answer.set(SyncAnswer(error))
             return
         table.timers.cancel((_SYNC, group.group_id, member.member_id))
-        expect_session(table, group, member, then)
+        schedule_session_timeout(table, group, member, then)
         assert member.classic is not None
         subscription = read_subscription(member.classic.protocols[0][1])
         version = 0 if subscription is None else subscription.version
         assignment = assignment_bytes(
-            version, with_names(member.assigned, table.topics).items()
+            version, partitions_by_topic_name(member.assigned, table.topics).items()
         )
         answer.set(
             SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, assignment)
@@ -236,12 +242,12 @@ def sync_mixed(
     return Decision((), None, on_commit)
 
 
-def _checked_sync(
+def _validate_sync(
     table: GroupTable, group: ConsumerGroup, command: SyncGroup, now: Moment
 ) -> ConsumerMember:
     if not group.members:
         raise KafkaError(ErrorCode.UNKNOWN_MEMBER_ID)
-    member = _classic(group, command.member_id, command.group_instance_id)
+    member = _get_classic_member(group, command.member_id, command.group_instance_id)
     if command.generation_id != member.epoch:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
     assert member.classic is not None
@@ -255,18 +261,20 @@ def _checked_sync(
         group.assignment_epoch > member.epoch
         and member.state is not MemberState.UNREVOKED_PARTITIONS
     ):
-        _await_join(table, group.group_id, member, now)
+        _schedule_join_timeout(table, group.group_id, member, now)
         raise KafkaError(ErrorCode.REBALANCE_IN_PROGRESS)
     return member
 
 
-def _await_join(table: GroupTable, group_id: str, member: ConsumerMember, now: Moment) -> None:
+def _schedule_join_timeout(
+    table: GroupTable, group_id: str, member: ConsumerMember, now: Moment
+) -> None:
     if not table.timers.is_set((_JOIN, group_id, member.member_id)):
         deadline_ms = now.ms + member.rebalance_timeout_ms
         schedule_fencing(table, _JOIN, group_id, member.member_id, deadline_ms)
 
 
-def heartbeat_mixed(
+def heartbeat_classic_member(
     table: GroupTable, group: ConsumerGroup, command: Heartbeat, now: Moment
 ) -> Decision[ErrorCode]:
     """Extend the session of a member. REBALANCE_IN_PROGRESS makes it join again.
@@ -277,21 +285,24 @@ def heartbeat_mixed(
     Raises:
         KafkaError: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION.
     """
-    member = _classic(group, command.member_id, command.group_instance_id)
+    member = _get_classic_member(group, command.member_id, command.group_instance_id)
     if command.generation_id != member.epoch:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
-    expect_session(table, group, member, now)
+    schedule_session_timeout(table, group, member, now)
     if (
         member.epoch < group.assignment_epoch
         or member.state is MemberState.UNREVOKED_PARTITIONS
-        or (member.state is MemberState.UNRELEASED_PARTITIONS and not group.is_waiting(member))
+        or (
+            member.state is MemberState.UNRELEASED_PARTITIONS
+            and not group.awaits_unreleased_partitions(member)
+        )
     ):
-        _await_join(table, group.group_id, member, now)
+        _schedule_join_timeout(table, group.group_id, member, now)
         return Decision((), ErrorCode.REBALANCE_IN_PROGRESS)
     return Decision((), ErrorCode.NONE)
 
 
-def leave_mixed(
+def leave_consumer_group(
     table: GroupTable, group: ConsumerGroup, command: LeaveGroup, now: Moment
 ) -> Decision[tuple[ErrorCode, ...]]:
     """Remove members of either protocol, and return the error of each."""
@@ -299,7 +310,7 @@ def leave_mixed(
     leaving_ids: dict[str, None] = {}
     for leaving in command.members:
         try:
-            member = _leaving(group, leaving)
+            member = _find_leaving_member(group, leaving)
         except KafkaError as refusal:
             errors.append(refusal.code)
         else:
@@ -310,8 +321,8 @@ def leave_mixed(
     return fence_members(table, group, tuple(leaving_ids), now, tuple(errors))
 
 
-def _leaving(group: ConsumerGroup, leaving: LeavingMember) -> ConsumerMember:
+def _find_leaving_member(group: ConsumerGroup, leaving: LeavingMember) -> ConsumerMember:
     if leaving.group_instance_id is not None and leaving.member_id == UNKNOWN_MEMBER:
         # An administrator removes a static member by its instance id alone.
-        return group.holder(leaving.group_instance_id)
+        return group.require_static_member(leaving.group_instance_id)
     return group.member(leaving.member_id, leaving.group_instance_id)

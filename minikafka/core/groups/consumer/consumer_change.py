@@ -28,7 +28,7 @@ from minikafka.core.groups.assignable_topics import (
     Partitions,
     Topics,
     group_hash,
-    pairs_of,
+    partition_pairs,
 )
 from minikafka.core.groups.assignors import (
     Assignor,
@@ -41,7 +41,7 @@ from minikafka.core.groups.consumer.regex_subscriptions import (
     ExpressionChange,
     update_expressions,
 )
-from minikafka.core.groups.fencing import expect_revocation
+from minikafka.core.groups.fencing import update_rebalance_timeout
 from minikafka.core.groups.records.consumer_group_records import (
     ConsumerRecord,
     GroupEpoch,
@@ -84,10 +84,18 @@ def reconcile(
     """
     step = _Step(member, target_epoch, target, is_owned, owned)
     if member.state is MemberState.STABLE and member.epoch == target_epoch:
-        return member if changed_topics is None else step.unsubscribed(changed_topics)
+        return (
+            member
+            if changed_topics is None
+            else step.revoke_unsubscribed_topics(changed_topics)
+        )
     if member.state is MemberState.UNREVOKED_PARTITIONS:
         if step.still_owns(member.pending_revocation):
-            return member if changed_topics is None else step.unsubscribed(changed_topics)
+            return (
+                member
+                if changed_topics is None
+                else step.revoke_unsubscribed_topics(changed_topics)
+            )
     elif member.state is MemberState.UNKNOWN:
         if owned is None or owned:
             raise KafkaError(
@@ -95,8 +103,8 @@ def reconcile(
                 "The consumer group member is in a unknown state. "
                 "The member must abandon all its partitions and rejoin.",
             )
-        return step.next(target_epoch)
-    return step.next(member.epoch)
+        return step.compute_next_assignment(target_epoch)
+    return step.compute_next_assignment(member.epoch)
 
 
 class _Step:
@@ -126,7 +134,7 @@ class _Step:
             for number in numbers
         )
 
-    def next(self, epoch: int) -> ConsumerMember:
+    def compute_next_assignment(self, epoch: int) -> ConsumerMember:
         """Return the member after it revoked partitions or got free ones.
 
         Args:
@@ -140,30 +148,34 @@ class _Step:
         for topic_id in sorted({**self._target, **member.assigned}):
             wanted = self._target.get(topic_id, ())
             current = member.assigned.get(topic_id, ())
-            _put(kept, topic_id, [number for number in current if number in wanted])
-            _put(revoked, topic_id, [number for number in current if number not in wanted])
+            _put_if_not_empty(
+                kept, topic_id, [number for number in current if number in wanted]
+            )
+            _put_if_not_empty(
+                revoked, topic_id, [number for number in current if number not in wanted]
+            )
             missing = [number for number in wanted if number not in current]
             released = [number for number in missing if self._is_free(topic_id, number)]
             waits = waits or len(released) < len(missing)
-            _put(free, topic_id, released)
+            _put_if_not_empty(free, topic_id, released)
         # Revocation comes first, so reaching an epoch proves that the member has given up
         # everything outside that epoch's target.
         if revoked and self.still_owns(revoked):
-            return self._revoking(epoch, kept, revoked)
+            return self._start_revocation(epoch, kept, revoked)
         return replace(
             member,
             state=MemberState.UNRELEASED_PARTITIONS if waits else MemberState.STABLE,
             epoch=self._target_epoch,
             previous_epoch=member.epoch,
-            assigned=_joined(kept, free),
+            assigned=_merge_partitions(kept, free),
             pending_revocation=NO_PARTITIONS,
             assignment_epochs={
-                **self._epochs(kept),
-                **dict.fromkeys(pairs_of(free), self._target_epoch),
+                **self._assignment_epochs(kept),
+                **dict.fromkeys(partition_pairs(free), self._target_epoch),
             },
         )
 
-    def unsubscribed(self, topics: Collection[TopicId]) -> ConsumerMember:
+    def revoke_unsubscribed_topics(self, topics: Collection[TopicId]) -> ConsumerMember:
         """Return the member without the partitions of topics that are not among these."""
         member = self._member
         kept = {topic: numbers for topic, numbers in member.assigned.items() if topic in topics}
@@ -172,17 +184,19 @@ class _Step:
         gone = {
             topic: numbers for topic, numbers in member.assigned.items() if topic not in topics
         }
-        revoked = _joined(member.pending_revocation, gone)
+        revoked = _merge_partitions(member.pending_revocation, gone)
         if self.still_owns(revoked):
-            return self._revoking(member.epoch, kept, revoked)
+            return self._start_revocation(member.epoch, kept, revoked)
         return replace(
             member,
             previous_epoch=member.epoch,
             assigned=kept,
-            assignment_epochs=self._epochs(kept),
+            assignment_epochs=self._assignment_epochs(kept),
         )
 
-    def _revoking(self, epoch: int, kept: Partitions, revoked: Partitions) -> ConsumerMember:
+    def _start_revocation(
+        self, epoch: int, kept: Partitions, revoked: Partitions
+    ) -> ConsumerMember:
         return replace(
             self._member,
             state=MemberState.UNREVOKED_PARTITIONS,
@@ -190,7 +204,10 @@ class _Step:
             previous_epoch=self._member.epoch,
             assigned=kept,
             pending_revocation=revoked,
-            assignment_epochs={**self._epochs(kept), **self._epochs(revoked)},
+            assignment_epochs={
+                **self._assignment_epochs(kept),
+                **self._assignment_epochs(revoked),
+            },
         )
 
     def _is_free(self, topic_id: TopicId, number: int) -> bool:
@@ -198,17 +215,19 @@ class _Step:
         revoked = self._member.pending_revocation.get(topic_id, ())
         return number in revoked or not self._is_owned(topic_id, number)
 
-    def _epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
+    def _assignment_epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
         known = self._member.assignment_epochs
-        return {pair: known.get(pair, 0) for pair in pairs_of(partitions)}
+        return {pair: known.get(pair, 0) for pair in partition_pairs(partitions)}
 
 
-def _put(into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]) -> None:
+def _put_if_not_empty(
+    into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]
+) -> None:
     if numbers:
         into[topic_id] = tuple(numbers)
 
 
-def _joined(first: Partitions, second: Partitions) -> Partitions:
+def _merge_partitions(first: Partitions, second: Partitions) -> Partitions:
     return {
         topic_id: tuple(sorted((*first.get(topic_id, ()), *second.get(topic_id, ()))))
         for topic_id in sorted({**first, **second})
@@ -221,7 +240,7 @@ ASSIGNORS: Mapping[str, Assignor] = MappingProxyType(
 """The server-side assignors by their names in requests and configs."""
 
 
-def next_targets(
+def compute_target_assignment(
     group: ConsumerGroup,
     epoch: int,
     changed: ConsumerMember,
@@ -248,7 +267,7 @@ def next_targets(
     former = {member_id: group.targets.get(member_id, NO_PARTITIONS) for member_id in members}
     if replaced is not None:
         former[changed.member_id] = group.targets.get(replaced.member_id, NO_PARTITIONS)
-    targets = ASSIGNORS[assignor](_spec(group, members, former, topics))
+    targets = ASSIGNORS[assignor](_build_group_spec(group, members, former, topics))
     records: list[ConsumerRecord] = []
     for member_id in members:
         target = targets.get(member_id, NO_PARTITIONS)
@@ -258,7 +277,7 @@ def next_targets(
     return records, targets.get(changed.member_id, NO_PARTITIONS)
 
 
-def _spec(
+def _build_group_spec(
     group: ConsumerGroup,
     members: Mapping[str, ConsumerMember],
     former: Mapping[str, Partitions],
@@ -278,7 +297,7 @@ def _spec(
     return GroupSpec(specs, counts, len(subscriptions) <= 1)
 
 
-def static_member(
+def join_static_member(
     group: ConsumerGroup,
     member_id: str,
     instance_id: str,
@@ -296,10 +315,10 @@ def static_member(
     if holder is None:
         return group.members.get(member_id, ConsumerMember(member_id))
     if not speaks_classic and holder.classic is None:
-        holder.check_released(member_id)
+        holder.check_instance_id_released(member_id)
     group_id = group.group_id
     member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
-    records += group.removal(holder.member_id)
+    records += group.member_tombstones(holder.member_id)
     records.append(member.metadata_record(group_id))
     target = group.targets.get(holder.member_id, NO_PARTITIONS)
     records.append(TargetAssignment(group_id, member_id, target))
@@ -329,7 +348,7 @@ class Change:
         self._may_describe = may_describe
         self._resubscribes = False
 
-    def carry_out(self, owned: Partitions | None) -> ConsumerMember:
+    def update_and_reconcile(self, owned: Partitions | None) -> ConsumerMember:
         """Return the member after all steps.
 
         Args:
@@ -338,32 +357,32 @@ class Change:
         group = self._group
         updated = self._updated
         table = self._table
-        epoch = self.next_epoch()
+        epoch = self.maybe_bump_group_epoch()
         interval_ms = table.times_of(group.group_id).assignment_interval_ms
         timestamp_ms = self._now.timestamp_ms
         if epoch <= group.assignment_epoch or not group.may_assign(interval_ms, timestamp_ms):
-            return self.follow_target(owned)
-        assignor = self._assignor(self._member, updated)
-        target_records, target = next_targets(
+            return self.reconcile_to_current_target(owned)
+        assignor = self._select_assignor(self._member, updated)
+        target_records, target = compute_target_assignment(
             group, epoch, updated, table.topics, assignor, timestamp_ms
         )
         self._records += target_records
-        return self._reconciled(epoch, target, owned)
+        return self._reconcile_member(epoch, target, owned)
 
-    def follow_target(self, owned: Partitions | None) -> ConsumerMember:
+    def reconcile_to_current_target(self, owned: Partitions | None) -> ConsumerMember:
         """Return the member after a step to its current target."""
         group = self._group
         updated = self._updated
         target = group.target_of(updated.member_id, updated.instance_id)
-        return self._reconciled(group.assignment_epoch, target, owned)
+        return self._reconcile_member(group.assignment_epoch, target, owned)
 
-    def _assignor(
+    def _select_assignor(
         self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
     ) -> str:
         preferred = self._group.preferred_assignor(former, updated)
         return preferred or self._table.limits.consumer.assignors[0]
 
-    def next_epoch(self) -> int:
+    def maybe_bump_group_epoch(self) -> int:
         """Add the member's record if it changed, and return the resulting group epoch."""
         group = self._group
         member = self._member
@@ -378,11 +397,13 @@ class Change:
         self._resubscribes = topics_changed or expression is not ExpressionChange.NONE
         bump = topics_changed or expression is ExpressionChange.RESOLVED
         if updated.server_assignor != member.server_assignor:
-            bump = bump or self._assignor() != self._assignor(member, updated)
+            bump = bump or self._select_assignor() != self._select_assignor(member, updated)
         if not bump and not group.has_stale_metadata:
             return group.epoch
         # The hash reveals changed topics, such as added partitions, without storing the topics.
-        metadata_hash = group_hash(self._table.topics, group.subscribed((member,), (updated,)))
+        metadata_hash = group_hash(
+            self._table.topics, group.subscribed_topics((member,), (updated,))
+        )
         epoch = group.epoch
         if bump or metadata_hash != group.metadata_hash:
             epoch += 1
@@ -392,7 +413,7 @@ class Change:
             self._records.append(PartitionMetadata(group.group_id, None))
         return epoch
 
-    def _reconciled(
+    def _reconcile_member(
         self, target_epoch: int, target: Partitions, owned: Partitions | None
     ) -> ConsumerMember:
         group = self._group
@@ -413,5 +434,5 @@ class Change:
             return updated
         self._records.append(reconciled.assignment_record(group.group_id))
         if reconciled.classic is None:
-            expect_revocation(self._table, group.group_id, reconciled, self._now)
+            update_rebalance_timeout(self._table, group.group_id, reconciled, self._now)
         return reconciled

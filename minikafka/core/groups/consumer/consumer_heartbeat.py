@@ -14,8 +14,12 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.groups.assignable_topics import Partitions
-from minikafka.core.groups.consumer.consumer_change import Change, static_member
-from minikafka.core.groups.fencing import expect_session, fence_members, resume
+from minikafka.core.groups.consumer.consumer_change import Change, join_static_member
+from minikafka.core.groups.fencing import (
+    fence_members,
+    schedule_member_timeouts,
+    schedule_session_timeout,
+)
 from minikafka.core.groups.group_commands import (
     JOIN_EPOCH,
     LEAVE_EPOCH,
@@ -46,22 +50,22 @@ def consumer_heartbeat(
         return _leave(table, command, now)
     joins = command.member_epoch == JOIN_EPOCH
     records: list[GroupRecord] = []
-    group = _group(table, command.group_id, joins, records, now)
+    group = _get_or_create_group(table, command.group_id, joins, records, now)
     limit = table.limits.consumer.max_size
-    group.check_room(command.member_id, command.instance_id, limit)
+    group.check_max_size(command.member_id, command.instance_id, limit)
     member_id = command.member_id or table.new_uuid()
     if not joins:
         member = group.member(member_id, command.instance_id)
-        owns_no_more = _is_part(command.owned, member.assigned)
+        owns_no_more = _owns_only_assigned(command.owned, member.assigned)
         group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
     elif command.instance_id is None:
         member = group.members.get(member_id, ConsumerMember(member_id))
     else:
-        member = static_member(group, member_id, command.instance_id, records)
-    changed = _updated(member, command)
+        member = join_static_member(group, member_id, command.instance_id, records)
+    changed = _with_heartbeat_settings(member, command)
     change = Change(table, group, member, changed, records, now, command.may_describe)
-    updated = change.carry_out(command.owned)
-    expect_session(table, group, updated, now)
+    updated = change.update_and_reconcile(command.owned)
+    schedule_session_timeout(table, group, updated, now)
     # A member sends a full request when it joins, or when it may have missed a response.
     sends_assignment = command.is_full or member.assigned != updated.assigned
     answer = ConsumerHeartbeatAnswer(
@@ -84,7 +88,7 @@ def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> Non
     member_id = command.member_id if needs_id else None
     check_ids(member_id, command.group_id, command.instance_id, command.rack_id)
     if epoch == JOIN_EPOCH:
-        _check_joining(command)
+        _check_join_request(command)
     elif epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
         raise invalid_request("InstanceId can't be null.")
     elif epoch < LEAVE_STATIC_EPOCH:
@@ -98,7 +102,7 @@ def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> Non
         )
 
 
-def _check_joining(command: ConsumerHeartbeat) -> None:
+def _check_join_request(command: ConsumerHeartbeat) -> None:
     if command.rebalance_timeout_ms == -1:
         raise invalid_request("RebalanceTimeoutMs must be provided in first request.")
     if command.owned is None or command.owned:
@@ -116,16 +120,18 @@ def _leave(
     """Remove a member. A static member can also leave temporarily, and return within its session."""
     group = table.consumers.get(command.group_id)
     if group is None:
-        raise table.not_found(command.group_id, "consumer")
+        raise table.not_found_error(command.group_id, "consumer")
     member = group.member(command.member_id, command.instance_id)
     answer = ConsumerHeartbeatAnswer(command.member_id, command.member_epoch)
     if command.member_epoch == LEAVE_STATIC_EPOCH:
         # The partitions stay reserved, so that the restart causes no rebalance.
-        return Decision((member.away().assignment_record(group.group_id),), answer)
+        return Decision(
+            (member.after_static_leave().assignment_record(group.group_id),), answer
+        )
     return fence_members(table, group, (member.member_id,), now, answer)
 
 
-def _group(
+def _get_or_create_group(
     table: GroupTable, group_id: str, joins: bool, records: list[GroupRecord], now: Moment
 ) -> ConsumerGroup:
     """Return the group. If it does not exist, create it. If it is a classic group, convert it."""
@@ -134,17 +140,17 @@ def _group(
         return group
     classic = table.groups.get(group_id)
     if not joins:
-        raise table.not_found(group_id, "consumer", "Consumer group")
+        raise table.not_found_error(group_id, "consumer", "Consumer group")
     if classic is not None and classic.state is not GroupState.EMPTY:
         converted = upgrade(table, classic, records)
-        resume(table, converted, now)
+        schedule_member_timeouts(table, converted, now)
         return converted
     if classic is not None:
         records.append(GroupMetadata(group_id, None))
     return ConsumerGroup(group_id)
 
 
-def _is_part(owned: Partitions | None, assigned: Partitions) -> bool:
+def _owns_only_assigned(owned: Partitions | None, assigned: Partitions) -> bool:
     """Return True if the member reports its partitions, and all of them are assigned to it."""
     return owned is not None and all(
         topic_id in assigned and all(number in assigned[topic_id] for number in numbers)
@@ -152,7 +158,9 @@ def _is_part(owned: Partitions | None, assigned: Partitions) -> bool:
     )
 
 
-def _updated(member: ConsumerMember, command: ConsumerHeartbeat) -> ConsumerMember:
+def _with_heartbeat_settings(
+    member: ConsumerMember, command: ConsumerHeartbeat
+) -> ConsumerMember:
     """Return the member with the settings of this request. Omitted fields keep their values."""
     names = command.topic_names
     return replace(

@@ -117,7 +117,7 @@ def update_expressions(
         or age_ms > table.limits.consumer.regex_refresh_interval_ms
     )
     if needs_refresh and after:
-        _schedule(table, group.group_id, tuple(after), now, may_describe)
+        _schedule_refresh(table, group.group_id, tuple(after), now, may_describe)
     return change
 
 
@@ -132,7 +132,7 @@ def _may_refresh(group: ConsumerGroup, now: Moment) -> bool:
     return last_ms < 0 or now.timestamp_ms > last_ms + REFRESH_INTERVAL_MIN_MS
 
 
-def _schedule(
+def _schedule_refresh(
     table: GroupTable,
     group_id: str,
     regexes: tuple[str, ...],
@@ -144,12 +144,12 @@ def _schedule(
         if group is None:
             return NOTHING
         resolved = resolve(regexes, table.topics, then.timestamp_ms, may_describe)
-        return _refreshed(table, group, resolved)
+        return _store_resolved_expressions(table, group, resolved)
 
     table.timers.schedule(("regex", group_id), now.ms, refresh)
 
 
-def _refreshed(
+def _store_resolved_expressions(
     table: GroupTable, group: ConsumerGroup, resolved: Mapping[str, StoredExpression]
 ) -> Decision[None]:
     """Return the records of resolved expressions. A change of topics increases the group epoch."""
@@ -163,7 +163,7 @@ def _refreshed(
         value.topics != (group.expressions[regex].topics if regex in group.expressions else ())
         for regex, value in current.items()
     )
-    names = group.subscribed(expressions={**group.expressions, **current})
+    names = group.subscribed_topics(expressions={**group.expressions, **current})
     metadata_hash = group_hash(table.topics, names)
     if changed or metadata_hash != group.metadata_hash:
         records.append(GroupEpoch(group_id, StoredEpoch(group.epoch + 1, metadata_hash)))

@@ -24,7 +24,7 @@ from minikafka.core.groups.records.record_parts import (
     RecordOfGroup,
     RecordOfMember,
     StoredTarget,
-    numbered_by,
+    partitions_with_epochs_codec,
 )
 from minikafka.core.wire.field_codecs import (
     BYTE,
@@ -148,7 +148,7 @@ ConsumerRecord: TypeAlias = (
 )
 
 
-def _current_fields(value: StoredAssignment) -> tuple[object, ...]:
+def _assignment_to_fields(value: StoredAssignment) -> tuple[object, ...]:
     known = value.assignment_epochs
     default = max(value.epoch, 0)
     assigned, revoked = (
@@ -161,7 +161,7 @@ def _current_fields(value: StoredAssignment) -> tuple[object, ...]:
     return value.epoch, value.previous_epoch, value.state, assigned, revoked
 
 
-def _current_of(fields: tuple[Any, ...]) -> StoredAssignment:
+def _assignment_from_fields(fields: tuple[Any, ...]) -> StoredAssignment:
     epoch, previous_epoch, state, assigned, revoked = fields
     return StoredAssignment(
         epoch,
@@ -172,7 +172,7 @@ def _current_of(fields: tuple[Any, ...]) -> StoredAssignment:
         {
             (topic.key, number): since
             for topic in (*assigned, *revoked)
-            for number, since in topic.known_epochs().items()
+            for number, since in topic.epochs_by_partition().items()
         },
     )
 
@@ -195,7 +195,9 @@ _MEMBER = struct_of(
     server_assignor=NULLABLE_STRING,
     classic=TaggedField(0, nullable(_CLASSIC)),
 )
-_CURRENT = tuple_of(INT, INT, BYTE, numbered_by(ID), numbered_by(ID))
+_CURRENT = tuple_of(
+    INT, INT, BYTE, partitions_with_epochs_codec(ID), partitions_with_epochs_codec(ID)
+)
 _EXPRESSION = struct_of(StoredExpression, topics=STRINGS, version=LONG, timestamp_ms=LONG)
 
 CONSUMER_FORMATS = (
@@ -205,7 +207,9 @@ CONSUMER_FORMATS = (
     RecordLayout(TargetEpoch, 6, TARGET_EPOCH),
     RecordLayout(TargetAssignment, 7, TARGET),
     RecordLayout(
-        CurrentAssignment, 8, converting_codec(_CURRENT, _current_fields, _current_of)
+        CurrentAssignment,
+        8,
+        converting_codec(_CURRENT, _assignment_to_fields, _assignment_from_fields),
     ),
     RecordLayout(RegularExpression, 16, _EXPRESSION),
 )

@@ -153,7 +153,7 @@ def encode_record(
         record = record.offset
     if isinstance(record, GroupMetadata):
         key = INT16.pack(_GROUP_KEY) + legacy_string(record.group_id)
-        return key, None if record.value is None else _group_value(record.value)
+        return key, None if record.value is None else _encode_group_value(record.value)
     if not isinstance(record, OffsetCommitted):
         return _FORMAT_BY_RECORD[type(record)].encode(record)
     key = (
@@ -162,7 +162,7 @@ def encode_record(
         + legacy_string(record.topic)
         + INT32.pack(record.partition)
     )
-    return key, None if record.value is None else _offset_value(record.value, release)
+    return key, None if record.value is None else _encode_offset_value(record.value, release)
 
 
 def decode_record(key: bytes | None, value: bytes | None) -> GroupRecord | None:
@@ -196,7 +196,7 @@ def _decode(key: bytes, value: bytes | None) -> GroupRecord | None:
     return _FORMAT_BY_KIND[kind].decode(reader, value) if kind in _FORMAT_BY_KIND else None
 
 
-def _offset_value(value: CommittedOffset, release: str) -> bytes:
+def _encode_offset_value(value: CommittedOffset, release: str) -> bytes:
     if value.expire_timestamp_ms != NO_TIMESTAMP:
         parts = (
             INT16.pack(_OFFSET_VALUE_EXPIRING),
@@ -245,7 +245,7 @@ def _read_offset(reader: RecordReader) -> CommittedOffset:
     )
 
 
-def _group_value(value: StoredGroup) -> bytes:
+def _encode_group_value(value: StoredGroup) -> bytes:
     parts = [
         INT16.pack(_GROUP_VALUE),
         legacy_string(value.protocol_type),

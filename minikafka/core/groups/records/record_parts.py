@@ -92,14 +92,14 @@ class Numbered(NamedTuple):
     numbers: Sequence[int]
     epochs: Sequence[int] | None = None
 
-    def known_epochs(self) -> dict[int, int]:
+    def epochs_by_partition(self) -> dict[int, int]:
         """Return the epoch of each number. Like Kafka, ignore epochs that do not fit them."""
         if self.epochs is None or len(self.epochs) != len(self.numbers):
             return {}
         return dict(zip(self.numbers, self.epochs, strict=True))
 
 
-def numbered_by(key: FieldCodec) -> FieldCodec:
+def partitions_with_epochs_codec(key: FieldCodec) -> FieldCodec:
     """Return the codec of an array of `Numbered`."""
     epochs = TaggedField(0, array_of(INT, null_is_empty=True))
     return array_of(struct_of(Numbered, key=key, numbers=array_of(INT), epochs=epochs))

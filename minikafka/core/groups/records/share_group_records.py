@@ -109,7 +109,7 @@ ShareGroupRecord: TypeAlias = (
 )
 
 
-def _state_fields(state: StoredStatePartitions) -> tuple[object, ...]:
+def _state_to_fields(state: StoredStatePartitions) -> tuple[object, ...]:
     initializing, initialized = (
         [(topic_id, state.names[topic_id], numbers) for topic_id, numbers in topics.items()]
         for topics in (state.initializing, state.initialized)
@@ -118,7 +118,7 @@ def _state_fields(state: StoredStatePartitions) -> tuple[object, ...]:
     return initializing, initialized, deleting
 
 
-def _state_of(fields: tuple[Any, ...]) -> StoredStatePartitions:
+def _state_from_fields(fields: tuple[Any, ...]) -> StoredStatePartitions:
     initializing, initialized, deleting = fields
     return StoredStatePartitions(
         partitions_of((topic_id, numbers) for topic_id, _, numbers in initializing),
@@ -149,5 +149,7 @@ SHARE_FORMATS = (
     RecordLayout(ShareTargetEpoch, 12, TARGET_EPOCH),
     RecordLayout(ShareTargetAssignment, 13, TARGET),
     RecordLayout(ShareAssignment, 14, _CURRENT),
-    RecordLayout(ShareStatePartitions, 15, converting_codec(_STATE, _state_fields, _state_of)),
+    RecordLayout(
+        ShareStatePartitions, 15, converting_codec(_STATE, _state_to_fields, _state_from_fields)
+    ),
 )

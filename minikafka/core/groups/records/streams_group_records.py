@@ -20,7 +20,7 @@ from minikafka.core.groups.records.record_parts import (
     RecordOfGroup,
     RecordOfMember,
     StoredTarget,
-    numbered_by,
+    partitions_with_epochs_codec,
 )
 from minikafka.core.wire.field_codecs import (
     BYTE,
@@ -228,21 +228,21 @@ StreamsRecord: TypeAlias = (
 # --- encoding ----------------------------------------------------------------------------
 
 
-def _numbered(tasks: Iterable[TaskId]) -> list[Numbered]:
+def _tasks_to_fields(tasks: Iterable[TaskId]) -> list[Numbered]:
     return [Numbered(key, numbers) for key, numbers in by_subtopology(tasks).items()]
 
 
-def _tasks_of(subtopologies: Iterable[Numbered], epoch: int = 0) -> dict[TaskId, int]:
+def _tasks_from_fields(subtopologies: Iterable[Numbered], epoch: int = 0) -> dict[TaskId, int]:
     """Return tasks with their epochs, which are `epoch` if the record does not have them."""
     tasks: dict[TaskId, int] = {}
     for subtopology in subtopologies:
-        known = subtopology.known_epochs()
+        known = subtopology.epochs_by_partition()
         for number in subtopology.numbers:
             tasks[TaskId(subtopology.key, number)] = known.get(number, epoch)
     return tasks
 
 
-def _assigned_fields(tasks: AssignedTasks) -> tuple[object, ...]:
+def _assigned_tasks_to_fields(tasks: AssignedTasks) -> tuple[object, ...]:
     active = [
         Numbered(key, numbers, [tasks.active[TaskId(key, number)] for number in numbers])
         for key, numbers in by_subtopology(tasks.active).items()
@@ -250,15 +250,18 @@ def _assigned_fields(tasks: AssignedTasks) -> tuple[object, ...]:
     return active, tasks.standby, tasks.warmup
 
 
-def _current_fields(value: StoredStreamsAssignment) -> tuple[object, ...]:
-    tasks = *_assigned_fields(value.assigned), *_assigned_fields(value.pending_revocation)
+def _assignment_to_fields(value: StoredStreamsAssignment) -> tuple[object, ...]:
+    tasks = (
+        *_assigned_tasks_to_fields(value.assigned),
+        *_assigned_tasks_to_fields(value.pending_revocation),
+    )
     return value.epoch, value.previous_epoch, value.state, *tasks
 
 
-def _current_of(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
+def _assignment_from_fields(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
     epoch, previous_epoch, state, *tasks = fields
     assigned, revoked = (
-        AssignedTasks(_tasks_of(active, epoch), standby, warmup)
+        AssignedTasks(_tasks_from_fields(active, epoch), standby, warmup)
         for active, standby, warmup in (tasks[:3], tasks[3:])
     )
     return StoredStreamsAssignment(epoch, previous_epoch, state, assigned, revoked)
@@ -266,10 +269,12 @@ def _current_of(fields: tuple[Any, ...]) -> StoredStreamsAssignment:
 
 _PAIR = tuple_of(STRING, STRING)
 _TASKS = converting_codec(
-    numbered_by(STRING), _numbered, lambda fields: frozenset(_tasks_of(fields))
+    partitions_with_epochs_codec(STRING),
+    _tasks_to_fields,
+    lambda fields: frozenset(_tasks_from_fields(fields)),
 )
 _TARGET = struct_of(TargetTasks, active=_TASKS, standby=_TASKS, warmup=_TASKS)
-_ASSIGNED = (numbered_by(STRING), _TASKS, _TASKS)
+_ASSIGNED = (partitions_with_epochs_codec(STRING), _TASKS, _TASKS)
 _CURRENT = tuple_of(INT, INT, BYTE, *_ASSIGNED, *_ASSIGNED)
 _EPOCH = struct_of(
     StoredStreamsEpoch,
@@ -323,7 +328,9 @@ STREAMS_FORMATS = (
     RecordLayout(StreamsTargetEpoch, 20, TARGET_EPOCH),
     RecordLayout(StreamsTargetAssignment, 21, _TARGET),
     RecordLayout(
-        StreamsAssignment, 22, converting_codec(_CURRENT, _current_fields, _current_of)
+        StreamsAssignment,
+        22,
+        converting_codec(_CURRENT, _assignment_to_fields, _assignment_from_fields),
     ),
     RecordLayout(StreamsGroupTopology, 23, _TOPOLOGY),
 )

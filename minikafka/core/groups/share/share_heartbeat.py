@@ -23,8 +23,8 @@ from minikafka.core.groups.assignable_topics import (
     Partitions,
     group_hash,
 )
-from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_simply
-from minikafka.core.groups.fencing import expect_session, fence_members
+from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_share_partitions
+from minikafka.core.groups.fencing import fence_members, schedule_session_timeout
 from minikafka.core.groups.group_commands import (
     JOIN_EPOCH,
     LEAVE_EPOCH,
@@ -39,7 +39,7 @@ from minikafka.core.groups.records.share_group_records import (
     ShareTargetAssignment,
     ShareTargetEpoch,
 )
-from minikafka.core.groups.share.share_state import missing_state
+from minikafka.core.groups.share.share_state import initialize_missing_state
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.modern_group import check_ids
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
@@ -56,22 +56,24 @@ def share_heartbeat(
     """
     check_share_heartbeat(command)
     joins = command.member_epoch == JOIN_EPOCH
-    group = _group(table, command.group_id, joins)
+    group = _get_or_create_group(table, command.group_id, joins)
     if command.member_epoch == LEAVE_EPOCH:
         member = group.member(command.member_id)
         answer = ShareHeartbeatAnswer(member.member_id, LEAVE_EPOCH)
         return fence_members(table, group, (member.member_id,), now, answer)
-    group.check_room(command.member_id, None, table.limits.share.max_size)
+    group.check_max_size(command.member_id, None, table.limits.share.max_size)
     known = group.members.get(command.member_id)
     member = known or (
         ShareMember(command.member_id) if joins else group.member(command.member_id)
     )
     _check_epoch(member, command.member_epoch)
-    updated = _updated(member, command)
+    updated = _with_heartbeat_settings(member, command)
     records: list[ShareGroupRecord] = []
-    epoch = _next_epoch(table, group, member, updated, records, is_new=known is None)
-    updated = _reconciled(table, group, epoch, updated, records, now)
-    expect_session(table, group, updated, now)
+    epoch = _maybe_bump_group_epoch(
+        table, group, member, updated, records, is_new=known is None
+    )
+    updated = _reconcile_member(table, group, epoch, updated, records, now)
+    schedule_session_timeout(table, group, updated, now)
     sends_assignment = (
         joins or command.topic_names is not None or member.assigned != updated.assigned
     )
@@ -81,7 +83,7 @@ def share_heartbeat(
         table.share_times_of(group.group_id).heartbeat_interval_ms,
         updated.assigned if sends_assignment else None,
         epoch,
-        missing_state(table, group, updated, records, now),
+        initialize_missing_state(table, group, updated, records, now),
     )
     return Decision(tuple(records), answer)
 
@@ -95,12 +97,12 @@ def check_share_heartbeat(command: ShareHeartbeat) -> None:
         raise invalid_request("MemberEpoch is invalid.")
 
 
-def _group(table: GroupTable, group_id: str, joins: bool) -> ShareGroup:
+def _get_or_create_group(table: GroupTable, group_id: str, joins: bool) -> ShareGroup:
     group = table.shares.get(group_id)
     if group is not None:
         return group
-    if table.is_known(group_id) or not joins:
-        raise table.not_found(group_id, "share", "Share group")
+    if table.has_group(group_id) or not joins:
+        raise table.not_found_error(group_id, "share", "Share group")
     return ShareGroup(group_id)
 
 
@@ -126,7 +128,7 @@ def _check_epoch(member: ShareMember, epoch: int) -> None:
     raise KafkaError(ErrorCode.FENCED_MEMBER_EPOCH, text)
 
 
-def _updated(member: ShareMember, command: ShareHeartbeat) -> ShareMember:
+def _with_heartbeat_settings(member: ShareMember, command: ShareHeartbeat) -> ShareMember:
     names = command.topic_names
     return replace(
         member,
@@ -137,7 +139,7 @@ def _updated(member: ShareMember, command: ShareHeartbeat) -> ShareMember:
     )
 
 
-def _next_epoch(
+def _maybe_bump_group_epoch(
     table: GroupTable,
     group: ShareGroup,
     member: ShareMember,
@@ -147,14 +149,16 @@ def _next_epoch(
     is_new: bool,
 ) -> int:
     """Add the member's record if it changed, and return the resulting group epoch."""
-    pending = group.assignment_epoch >= group.epoch and _has_begun_more(table, group)
+    pending = group.assignment_epoch >= group.epoch and _assignable_partitions_changed(
+        table, group
+    )
     bump = is_new or pending
     if is_new or updated != member:
         records.append(updated.metadata_record(group.group_id))
         bump = bump or updated.topic_names != member.topic_names
     if not bump and not group.has_stale_metadata:
         return group.epoch
-    metadata_hash = group_hash(table.topics, group.subscribed(updated))
+    metadata_hash = group_hash(table.topics, group.subscribed_topics(updated))
     epoch = group.epoch
     if bump or metadata_hash != group.metadata_hash:
         epoch += 1
@@ -163,19 +167,19 @@ def _next_epoch(
     return epoch
 
 
-def _has_begun_more(table: GroupTable, group: ShareGroup) -> bool:
+def _assignable_partitions_changed(table: GroupTable, group: ShareGroup) -> bool:
     """Return whether the assignable partitions of the subscribed topics have changed."""
     if not group.members:
         return False
-    assigned = group.assigned()
+    assigned = group.target_partitions()
     initialized = group.state.initialized
     return any(
         topic_id in initialized and initialized[topic_id] != assigned.get(topic_id)
-        for topic_id in table.topics.ids(group.subscribed())
+        for topic_id in table.topics.ids(group.subscribed_topics())
     )
 
 
-def _reconciled(
+def _reconcile_member(
     table: GroupTable,
     group: ShareGroup,
     epoch: int,
@@ -192,7 +196,7 @@ def _reconciled(
     interval_ms = table.share_times_of(group.group_id).assignment_interval_ms
     if epoch > group.assignment_epoch and group.may_assign(interval_ms, now.timestamp_ms):
         target_epoch = epoch
-        target = _next_targets(table, group, epoch, updated, records, now)
+        target = _compute_target_assignment(table, group, epoch, updated, records, now)
     else:
         target_epoch = group.assignment_epoch
         target = group.targets.get(updated.member_id, NO_PARTITIONS)
@@ -208,7 +212,7 @@ def _reconciled(
     return reconciled
 
 
-def _next_targets(
+def _compute_target_assignment(
     table: GroupTable,
     group: ShareGroup,
     epoch: int,
@@ -226,7 +230,7 @@ def _next_targets(
     }
     subscriptions = {member.topic_names for member in members.values()}
     spec = GroupSpec(specs, {}, len(subscriptions) <= 1)
-    targets = assign_simply(spec, group.state.initialized)
+    targets = assign_share_partitions(spec, group.state.initialized)
     for member_id, target in targets.items():
         if target != group.targets.get(member_id):
             records.append(ShareTargetAssignment(group.group_id, member_id, target))

@@ -22,7 +22,7 @@ from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 
 
-def share_state_begun(
+def end_state_initialization(
     table: GroupTable, group_id: str, partitions: Partitions, *, ok: bool
 ) -> Decision[None]:
     """Store that the creation of share state succeeded or failed."""
@@ -30,15 +30,15 @@ def share_state_begun(
     group = table.shares.get(group_id)
     if group is None or not partitions:
         return NOTHING
-    return Decision((_with_state_begun(group, partitions, ok=ok),), None)
+    return Decision((_initialization_result_record(group, partitions, ok=ok),), None)
 
 
-def share_topics_removed(
+def topic_removal_records(
     groups: Iterable[ShareGroup], topic_ids: Sequence[TopicId]
 ) -> tuple[ShareGroupRecord, ...]:
     """Return the records that remove deleted topics from share groups."""
     return tuple(
-        _without_topics(group, topic_ids)
+        _record_without_topics(group, topic_ids)
         for group in groups
         if any(
             topic_id in group.state.initialized or topic_id in group.state.initializing
@@ -56,20 +56,22 @@ def state_to_delete(table: GroupTable, group_id: str) -> Partitions:
 # --- offsets -----------------------------------------------------------------------------
 
 
-def _empty_group(table: GroupTable, group_id: str) -> ShareGroup:
+def _get_empty_group(table: GroupTable, group_id: str) -> ShareGroup:
     group = table.shares.get(group_id)
     if group is None:
-        raise table.not_found(group_id, "share")
-    return _checked_empty(group)
+        raise table.not_found_error(group_id, "share")
+    return _require_empty(group)
 
 
-def _checked_empty(group: ShareGroup) -> ShareGroup:
+def _require_empty(group: ShareGroup) -> ShareGroup:
     if group.members:
         raise KafkaError(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.")
     return group
 
 
-def begin_altering(table: GroupTable, group_id: str, partitions: Partitions) -> Decision[int]:
+def begin_alter_offsets(
+    table: GroupTable, group_id: str, partitions: Partitions
+) -> Decision[int]:
     """Mark partitions for new share state, and return the state epoch to create it with.
 
     A group that does not exist is created.
@@ -77,12 +79,12 @@ def begin_altering(table: GroupTable, group_id: str, partitions: Partitions) -> 
     Raises:
         KafkaError: GROUP_ID_NOT_FOUND if it is another kind of group, NON_EMPTY_GROUP.
     """
-    if group_id not in table.shares and table.is_known(group_id):
+    if group_id not in table.shares and table.has_group(group_id):
         text = f"Group {group_id} is not a share group."
         raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
-    group = _checked_empty(table.shares.get(group_id) or ShareGroup(group_id))
+    group = _require_empty(table.shares.get(group_id) or ShareGroup(group_id))
     names = {topic_id: table.topics.by_id[topic_id].name for topic_id in partitions}
-    return Decision((_with_state_beginning(group, partitions, names),), group.epoch)
+    return Decision((_initializing_state_record(group, partitions, names),), group.epoch)
 
 
 def begin_deletion(
@@ -91,9 +93,9 @@ def begin_deletion(
     """Stop assigning the partitions of these topics, and return those whose state must be deleted.
 
     Raises:
-        KafkaError: as `begin_altering`.
+        KafkaError: as `begin_alter_offsets`.
     """
-    group = _empty_group(table, group_id)
+    group = _get_empty_group(table, group_id)
     state = group.state
     to_delete = {
         topic_id: state.initialized[topic_id]
@@ -105,7 +107,7 @@ def begin_deletion(
         if topic_id in state.deleting and topic is not None:
             # An earlier deletion failed.
             to_delete[topic_id] = tuple(range(topic.partition_count))
-    records = (_deleting(group, tuple(to_delete)),) if to_delete else ()
+    records = (_deleting_state_record(group, tuple(to_delete)),) if to_delete else ()
     return Decision(records, to_delete)
 
 
@@ -114,13 +116,17 @@ def end_deletion(
 ) -> Decision[None]:
     """Store that the share state of these topics is deleted."""
     group = table.shares.get(group_id)
-    return NOTHING if group is None else Decision((_without_topics(group, topic_ids),), None)
+    return (
+        NOTHING
+        if group is None
+        else Decision((_record_without_topics(group, topic_ids),), None)
+    )
 
 
 # --- the record of share state -----------------------------------------------------------
 
 
-def missing_state(
+def initialize_missing_state(
     table: GroupTable,
     group: ShareGroup,
     updated: ShareMember,
@@ -134,10 +140,12 @@ def missing_state(
     state = group.state
     asked_ms = table.share_asked_ms.get(group.group_id)
     waits = asked_ms is not None and now.ms - asked_ms < table.limits.share.retry_ms
-    covered = _merged(state.initialized, state.initializing if waits else NO_PARTITIONS)
+    covered = _merge_partitions(
+        state.initialized, state.initializing if waits else NO_PARTITIONS
+    )
     missing: list[tuple[TopicId, list[int]]] = []
     names: dict[TopicId, str] = {}
-    for topic_id in table.topics.ids(group.subscribed(updated)):
+    for topic_id in table.topics.ids(group.subscribed_topics(updated)):
         topic = table.topics.by_id[topic_id]
         known = covered.get(topic_id, ())
         missing.append((topic_id, [n for n in range(topic.partition_count) if n not in known]))
@@ -146,59 +154,59 @@ def missing_state(
     if not to_initialize:
         return NO_PARTITIONS
     table.share_asked_ms[group.group_id] = now.ms
-    records.append(_with_state_beginning(group, to_initialize, names))
+    records.append(_initializing_state_record(group, to_initialize, names))
     return to_initialize
 
 
-def _with_state_beginning(
+def _initializing_state_record(
     group: ShareGroup, partitions: Partitions, names: Mapping[TopicId, str]
 ) -> ShareGroupRecord:
     """Return the record of a group whose partitions are getting share state."""
     state = group.state
     stored = replace(
         state,
-        initializing=_merged(state.initializing, partitions),
+        initializing=_merge_partitions(state.initializing, partitions),
         deleting=tuple(topic_id for topic_id in state.deleting if topic_id not in partitions),
         names={**state.names, **names},
     )
-    return ShareStatePartitions(group.group_id, _tidy(stored))
+    return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _deleting(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+def _deleting_state_record(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
     """Return the record of a group while the share state of these topics is being deleted."""
     state = group.state
     stored = replace(
         state,
-        initialized=_others(state.initialized, topic_ids),
+        initialized=_exclude_topics(state.initialized, topic_ids),
         deleting=tuple(dict.fromkeys((*state.deleting, *topic_ids))),
     )
-    return ShareStatePartitions(group.group_id, _tidy(stored))
+    return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _with_state_begun(
+def _initialization_result_record(
     group: ShareGroup, partitions: Partitions, *, ok: bool
 ) -> ShareGroupRecord:
     """Return the record of a group after the creation of share state succeeded or failed."""
     state = group.state
-    left = _without(state.initializing, partitions)
-    initialized = _merged(state.initialized, partitions) if ok else state.initialized
+    left = _subtract_partitions(state.initializing, partitions)
+    initialized = _merge_partitions(state.initialized, partitions) if ok else state.initialized
     stored = replace(state, initializing=left, initialized=initialized)
-    return ShareStatePartitions(group.group_id, _tidy(stored))
+    return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _without_topics(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+def _record_without_topics(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
     """Return the record of a group without these topics."""
     state = group.state
     stored = replace(
         state,
-        initializing=_others(state.initializing, topic_ids),
-        initialized=_others(state.initialized, topic_ids),
+        initializing=_exclude_topics(state.initializing, topic_ids),
+        initialized=_exclude_topics(state.initialized, topic_ids),
         deleting=tuple(topic_id for topic_id in state.deleting if topic_id not in topic_ids),
     )
-    return ShareStatePartitions(group.group_id, _tidy(stored))
+    return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _others(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Partitions:
+def _exclude_topics(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Partitions:
     return {
         topic_id: numbers
         for topic_id, numbers in partitions.items()
@@ -206,18 +214,18 @@ def _others(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Partitions:
     }
 
 
-def _merged(left: Partitions, right: Partitions) -> Partitions:
+def _merge_partitions(left: Partitions, right: Partitions) -> Partitions:
     return partitions_of((*left.items(), *right.items()))
 
 
-def _without(left: Partitions, right: Partitions) -> Partitions:
+def _subtract_partitions(left: Partitions, right: Partitions) -> Partitions:
     return partitions_of(
         (topic_id, [number for number in numbers if number not in right.get(topic_id, ())])
         for topic_id, numbers in left.items()
     )
 
 
-def _tidy(state: StoredStatePartitions) -> StoredStatePartitions:
+def _drop_unused_topic_names(state: StoredStatePartitions) -> StoredStatePartitions:
     """Remove the names of topics that the state no longer contains."""
     used = {**state.initializing, **state.initialized, **dict.fromkeys(state.deleting, ())}
     return replace(state, names={topic_id: state.names[topic_id] for topic_id in used})

@@ -161,13 +161,13 @@ class ClassicGroupMember:
             waiting.set(answer)
         return True
 
-    def joined(self, protocol_name: str | None) -> JoinedMember:
+    def to_joined_member(self, protocol_name: str | None) -> JoinedMember:
         """Return the member for the leader's JoinGroup response."""
         return JoinedMember(
             self.member_id, self.group_instance_id, self.metadata(protocol_name)
         )
 
-    def stored(self, protocol_name: str | None, assignment: bytes) -> StoredMember:
+    def to_stored_member(self, protocol_name: str | None, assignment: bytes) -> StoredMember:
         """Return the member as the log stores it."""
         return StoredMember(
             self.member_id,
@@ -180,7 +180,7 @@ class ClassicGroupMember:
             assignment,
         )
 
-    def described(self, protocol_name: str | None) -> DescribedMember:
+    def describe(self, protocol_name: str | None) -> DescribedMember:
         """Return the member for DescribeGroups. Without a protocol, it has no subscription."""
         metadata = b"" if protocol_name is None else self.metadata(protocol_name)
         return DescribedMember(
@@ -253,10 +253,10 @@ class ClassicGroup:
                 group.static_members[stored_member.group_instance_id] = stored_member.member_id
         if group.members:
             group.state = GroupState.STABLE
-        group.subscribed = group._subscribed()
+        group.subscribed = group._compute_subscribed_topics()
         return group
 
-    def record(self, assignment: dict[str, bytes]) -> GroupMetadata:
+    def metadata_record(self, assignment: dict[str, bytes]) -> GroupMetadata:
         """Return the record of the group, with an assignment for each member."""
         stored = StoredGroup(
             self.protocol_type or "",
@@ -265,7 +265,7 @@ class ClassicGroup:
             self.leader,
             self.state_timestamp_ms,
             tuple(
-                member.stored(self.protocol_name, assignment[member.member_id])
+                member.to_stored_member(self.protocol_name, assignment[member.member_id])
                 for member in self.members.values()
             ),
         )
@@ -364,25 +364,27 @@ class ClassicGroup:
 
     # --- protocols and generations -----------------------------------------------------------
 
-    def supports(self, protocol_type: str, protocols: Sequence[GroupProtocol]) -> bool:
+    def supports_protocols(
+        self, protocol_type: str, protocols: Sequence[GroupProtocol]
+    ) -> bool:
         """Return whether all members support one of these protocols."""
         if self.state is GroupState.EMPTY:
             return bool(protocol_type) and bool(protocols)
         if self.protocol_type != protocol_type:
             return False
-        candidates = self._candidates()
+        candidates = self._candidate_protocols()
         return any(protocol.name in candidates for protocol in protocols)
 
     def select_protocol(self) -> str:
         """Return the protocol with the most votes. In a tie, the one with the first vote wins."""
-        candidates = self._candidates()
+        candidates = self._candidate_protocols()
         votes: dict[str, int] = {}
         for member in self.members.values():
             choice = member.vote(candidates)
             votes[choice] = votes.get(choice, 0) + 1
         return max(votes, key=lambda name: votes[name])
 
-    def _candidates(self) -> dict[str, None]:
+    def _candidate_protocols(self) -> dict[str, None]:
         supported: dict[str, int] = {}
         for member in self.members.values():
             for name in dict.fromkeys(protocol.name for protocol in member.protocols):
@@ -393,7 +395,7 @@ class ClassicGroup:
         """Start the next generation. If there are members, choose their protocol (G1)."""
         self.generation_id += 1
         self.protocol_name = self.select_protocol() if self.members else None
-        self.subscribed = self._subscribed()
+        self.subscribed = self._compute_subscribed_topics()
         self.transition_to(
             GroupState.COMPLETING_REBALANCE if self.members else GroupState.EMPTY, timestamp_ms
         )
@@ -444,7 +446,7 @@ class ClassicGroup:
             return self.protocol_type == CONSUMER_PROTOCOL_TYPE
         return topic in self.subscribed
 
-    def _subscribed(self) -> tuple[str, ...] | None:
+    def _compute_subscribed_topics(self) -> tuple[str, ...] | None:
         if self.protocol_type != CONSUMER_PROTOCOL_TYPE:
             return None
         topics: dict[str, None] = {}
@@ -457,11 +459,11 @@ class ClassicGroup:
 
     # --- inspection ---------------------------------------------------------------------------
 
-    def listed(self) -> ListedGroup:
+    def to_listed_group(self) -> ListedGroup:
         """Return the group for ListGroups."""
         return ListedGroup(self.group_id, self.protocol_type or "", self.state.value, "classic")
 
-    def described(self) -> DescribedGroup:
+    def describe(self) -> DescribedGroup:
         """Return the group for DescribeGroups. Only a stable group has subscriptions."""
         protocol = self.protocol_name if self.state is GroupState.STABLE else None
         return DescribedGroup(
@@ -469,7 +471,7 @@ class ClassicGroup:
             self.state.value,
             self.protocol_type or "",
             protocol or "",
-            tuple(member.described(protocol) for member in self.members.values()),
+            tuple(member.describe(protocol) for member in self.members.values()),
         )
 
     def check_invariants(self) -> None:

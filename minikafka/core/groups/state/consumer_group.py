@@ -25,7 +25,7 @@ from minikafka.core.groups.assignable_topics import (
     Partitions,
     Topics,
     group_hash,
-    pairs_of,
+    partition_pairs,
 )
 from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH, OffsetToCommit
 from minikafka.core.groups.records.consumer_group_records import (
@@ -93,13 +93,13 @@ class ConsumerMember(ModernMember, frozen=True):
             return super().epoch_error
         return ErrorCode.ILLEGAL_GENERATION, "generation id"
 
-    def away(self) -> ConsumerMember:
+    def after_static_leave(self) -> ConsumerMember:
         """Return a static member after it has left temporarily. It has revoked its partitions."""
         return replace(
             self,
             epoch=LEAVE_STATIC_EPOCH,
             pending_revocation=NO_PARTITIONS,
-            assignment_epochs=dict.fromkeys(pairs_of(self.assigned), 0),
+            assignment_epochs=dict.fromkeys(partition_pairs(self.assigned), 0),
         )
 
     def is_reconciled_to(self, assignment_epoch: int) -> bool:
@@ -159,14 +159,14 @@ class ConsumerMember(ModernMember, frozen=True):
             state=MemberState(value.state) if known else MemberState.UNKNOWN,
             assigned=value.assigned,
             pending_revocation=value.pending_revocation,
-            assignment_epochs=_epochs(value),
+            assignment_epochs=_assignment_epochs(value),
         )
 
 
-def _epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], int]:
+def _assignment_epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], int]:
     """Return the epoch of each partition. Records before Kafka 4.3 do not have it."""
     default = max(value.epoch, 0)
-    pairs = pairs_of(value.assigned, value.pending_revocation)
+    pairs = partition_pairs(value.assigned, value.pending_revocation)
     return {pair: value.assignment_epochs.get(pair, default) for pair in pairs}
 
 
@@ -241,7 +241,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             return member.topic_names
         return tuple(dict.fromkeys((*member.topic_names, *expression.topics)))
 
-    def subscribed(
+    def subscribed_topics(
         self,
         former: Sequence[ConsumerMember] = (),
         updated: Sequence[ConsumerMember] = (),
@@ -255,7 +255,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             expressions: resolved expressions to use instead of the group's.
         """
         known = self.expressions if expressions is None else expressions
-        counts = _changed(
+        counts = _counts_after_change(
             self._topics,
             (name for member in former for name in member.topic_names),
             (name for member in updated for name in member.topic_names),
@@ -272,11 +272,11 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
     ) -> Mapping[str, int]:
         """Return the regular expressions, and the number of members that use each.
 
-        The arguments are as for `subscribed`.
+        The arguments are as for `subscribed_topics`.
         """
         if not former and not updated:
             return self._regexes
-        return _changed(
+        return _counts_after_change(
             self._regexes,
             (member.regex for member in former if member.regex),
             (member.regex for member in updated if member.regex),
@@ -290,7 +290,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         Args:
             former: a member that changes to `updated`.
         """
-        votes = _changed(
+        votes = _counts_after_change(
             self._assignors,
             (
                 member.server_assignor
@@ -339,11 +339,11 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         )
 
     @property
-    def classic_count(self) -> int:
+    def classic_member_count(self) -> int:
         """The number of classic members."""
         return sum(member.classic is not None for member in self.members.values())
 
-    def is_waiting(self, member: ConsumerMember) -> bool:
+    def awaits_unreleased_partitions(self, member: ConsumerMember) -> bool:
         """Return whether another member still owns a partition of this member's target."""
         return any(
             number not in member.assigned.get(topic_id, ())
@@ -365,67 +365,75 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             case TargetEpoch(_, target):
                 self._replay_target_epoch(target)
             case TargetAssignment(_, member_id, partitions):
-                _put(self.targets, member_id, partitions)
+                _put_or_remove(self.targets, member_id, partitions)
             case RegularExpression(_, regex, expression):
-                _put(self.expressions, regex, expression)
+                _put_or_remove(self.expressions, regex, expression)
             case MemberMetadata(_, member_id, stored):
                 if stored is None:
-                    self._count(self._remove(member_id), -1)
+                    self._update_subscription_counts(self._remove_member(member_id), -1)
                 else:
-                    self._set(self._known(member_id).with_metadata(stored))
+                    self._update_member(
+                        self._get_or_create_member(member_id).with_metadata(stored)
+                    )
             case CurrentAssignment(_, member_id, current):
                 if current is not None or member_id in self.members:
-                    self._release(self.members.get(member_id))
-                    self._set(self._known(member_id).with_assignment(current))
-                    self._claim(self.members[member_id])
+                    self._release_partitions(self.members.get(member_id))
+                    self._update_member(
+                        self._get_or_create_member(member_id).with_assignment(current)
+                    )
+                    self._claim_partitions(self.members[member_id])
 
-    def _known(self, member_id: str) -> ConsumerMember:
+    def _get_or_create_member(self, member_id: str) -> ConsumerMember:
         return self.members.get(member_id) or ConsumerMember(member_id)
 
-    def _set(self, member: ConsumerMember) -> None:
-        self._count(self.members.get(member.member_id), -1)
-        self._count(member, 1)
-        self._store(member)
+    def _update_member(self, member: ConsumerMember) -> None:
+        self._update_subscription_counts(self.members.get(member.member_id), -1)
+        self._update_subscription_counts(member, 1)
+        self._put_member(member)
 
-    def _count(self, member: ConsumerMember | None, change: int) -> None:
+    def _update_subscription_counts(self, member: ConsumerMember | None, change: int) -> None:
         if member is not None:
-            _add(self._topics, member.topic_names, change)
-            _add(self._regexes, (member.regex,) if member.regex else (), change)
-            _add(
+            _add_to_counts(self._topics, member.topic_names, change)
+            _add_to_counts(self._regexes, (member.regex,) if member.regex else (), change)
+            _add_to_counts(
                 self._assignors,
                 (member.server_assignor,) if member.server_assignor else (),
                 change,
             )
 
-    def _claim(self, member: ConsumerMember) -> None:
+    def _claim_partitions(self, member: ConsumerMember) -> None:
         """Make a member the owner of its assigned partitions. The later record in the log wins.
 
         A partition has another owner only if the record of its revocation is missing. That record
         can be lost in an unclean election. Or compaction removed it, while this replica was down
         and kept the older record (KAFKA-19862).
         """
-        for pair in pairs_of(member.assigned, member.pending_revocation):
+        for pair in partition_pairs(member.assigned, member.pending_revocation):
             self.owners[pair] = member.member_id
 
-    def _release(self, member: ConsumerMember | None) -> None:
+    def _release_partitions(self, member: ConsumerMember | None) -> None:
         if member is None:
             return
-        for pair in pairs_of(member.assigned, member.pending_revocation):
+        for pair in partition_pairs(member.assigned, member.pending_revocation):
             if self.owners.get(pair) == member.member_id:
                 del self.owners[pair]
 
-    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ConsumerRecord, ...]:
+    def fencing_records(
+        self, gone: Sequence[str], topics: Topics
+    ) -> tuple[ConsumerRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
         group_id = self.group_id
         members = [self.members[member_id] for member_id in gone]
-        records = [record for member_id in gone for record in self.removal(member_id)]
+        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
         left = self.regexes(members)
         records += [
             RegularExpression(group_id, regex, None)
             for regex in self.regexes()
             if regex not in left
         ]
-        stored = StoredEpoch(self.epoch + 1, group_hash(topics, self.subscribed(members)))
+        stored = StoredEpoch(
+            self.epoch + 1, group_hash(topics, self.subscribed_topics(members))
+        )
         records.append(GroupEpoch(group_id, stored))
         if len(gone) == len(self.members):
             # The next member need not wait for `group.consumer.assignment.interval.ms`.
@@ -457,24 +465,24 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         super().check_invariants()
         owned: dict[tuple[TopicId, int], str] = {}
         for member_id, member in self.members.items():
-            for pair in pairs_of(member.assigned, member.pending_revocation):
+            for pair in partition_pairs(member.assigned, member.pending_revocation):
                 assert pair not in owned, "two owners"
                 owned[pair] = member_id
         assert owned == self.owners
         names = {name for member in self.members.values() for name in member.topic_names}
         assert names == self._topics.keys()
-        targeted = list(pairs_of(*self.targets.values()))
+        targeted = list(partition_pairs(*self.targets.values()))
         assert len(targeted) == len(set(targeted)), "two targets"
 
 
-def _put(into: dict[str, T], key: str, value: T | None) -> None:
+def _put_or_remove(into: dict[str, T], key: str, value: T | None) -> None:
     if value is None:
         into.pop(key, None)
     else:
         into[key] = value
 
 
-def _add(counts: dict[str, int], keys: Iterable[str], change: int) -> None:
+def _add_to_counts(counts: dict[str, int], keys: Iterable[str], change: int) -> None:
     for key in keys:
         count = counts.get(key, 0) + change
         if count:
@@ -483,13 +491,13 @@ def _add(counts: dict[str, int], keys: Iterable[str], change: int) -> None:
             del counts[key]
 
 
-def _changed(
+def _counts_after_change(
     counts: dict[str, int], former: Iterable[str], updated: Iterable[str]
 ) -> dict[str, int]:
     """Return counts without the former keys, and with the updated ones."""
     changed = dict(counts)
-    _add(changed, updated, 1)
-    _add(changed, former, -1)
+    _add_to_counts(changed, updated, 1)
+    _add_to_counts(changed, former, -1)
     return changed
 
 

@@ -121,14 +121,14 @@ class ConsumerLimits(Struct, frozen=True):
     @classmethod
     def of(cls, config: BrokerConfig) -> ConsumerLimits:
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
-        _check_times(config, "group.consumer.")
-        _check_between(config, "group.consumer.", "assignment.interval.ms")
+        _check_session_and_heartbeat(config, "group.consumer.")
+        _check_min_max_bounds(config, "group.consumer.", "assignment.interval.ms")
         policy = str(config.value("group.consumer.migration.policy")).lower()
         return cls(
             config.get_int("group.consumer.session.timeout.ms"),
             config.get_int("group.consumer.heartbeat.interval.ms"),
             config.get_int("group.consumer.max.size"),
-            _assignors(config),
+            _parse_assignors(config),
             policy in ("upgrade", "bidirectional"),
             policy in ("downgrade", "bidirectional"),
             config.get_int("group.consumer.regex.refresh.interval.ms"),
@@ -152,9 +152,9 @@ class ShareGroupLimits(Struct, frozen=True):
     @classmethod
     def of(cls, config: BrokerConfig) -> ShareGroupLimits:
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
-        _check_times(config, "group.share.")
-        _check_between(config, "group.share.", "record.lock.duration.ms")
-        _check_between(config, "group.share.", "assignment.interval.ms")
+        _check_session_and_heartbeat(config, "group.share.")
+        _check_min_max_bounds(config, "group.share.", "record.lock.duration.ms")
+        _check_min_max_bounds(config, "group.share.", "assignment.interval.ms")
         if config.value("group.share.assignors") not in (
             ("simple",),
             (f"{_PACKAGE}SimpleAssignor",),
@@ -170,8 +170,8 @@ class ShareGroupLimits(Struct, frozen=True):
 
 
 def _streams_settings(config: BrokerConfig) -> StreamsSettings:
-    _check_times(config, "group.streams.")
-    _check_between(config, "group.streams.", "assignment.interval.ms")
+    _check_session_and_heartbeat(config, "group.streams.")
+    _check_min_max_bounds(config, "group.streams.", "assignment.interval.ms")
     if config.value("group.streams.assignors") != ("sticky",):
         raise ConfigError("group.streams.assignors must be sticky, the only task assignor")
     return StreamsSettings.of(lambda name: config.value(f"group.streams.{name}"))
@@ -217,7 +217,7 @@ def _check_protocols(config: BrokerConfig) -> None:
         )
 
 
-def _assignors(config: BrokerConfig) -> tuple[str, ...]:
+def _parse_assignors(config: BrokerConfig) -> tuple[str, ...]:
     value = config.value("group.consumer.assignors")
     assert isinstance(value, tuple)
     names = tuple(_CLASSES.get(str(name), str(name)) for name in value)
@@ -232,16 +232,16 @@ def _assignors(config: BrokerConfig) -> tuple[str, ...]:
     return names
 
 
-def _check_times(config: BrokerConfig, prefix: str) -> None:
+def _check_session_and_heartbeat(config: BrokerConfig, prefix: str) -> None:
     interval = "heartbeat.interval.ms"
     timeout = "session.timeout.ms"
-    _check_between(config, prefix, timeout)
-    _check_between(config, prefix, interval)
+    _check_min_max_bounds(config, prefix, timeout)
+    _check_min_max_bounds(config, prefix, interval)
     if config.get_int(prefix + interval) >= config.get_int(prefix + timeout):
         raise ConfigError(f"{prefix}{interval} must be less than {prefix}{timeout}")
 
 
-def _check_between(config: BrokerConfig, prefix: str, name: str) -> None:
+def _check_min_max_bounds(config: BrokerConfig, prefix: str, name: str) -> None:
     key, lowest, highest = (f"{prefix}{part}{name}" for part in ("", "min.", "max."))
     for greater, less in ((highest, lowest), (key, lowest)):
         if config.get_int(greater) < config.get_int(less):

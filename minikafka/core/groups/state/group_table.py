@@ -97,7 +97,7 @@ class GroupTable:
             return self.streams_settings(group.group_id).session_timeout_ms
         return self.times_of(group.group_id).session_timeout_ms
 
-    def modern(self, group_id: str) -> HeartbeatGroup | None:
+    def modern_group(self, group_id: str) -> HeartbeatGroup | None:
         """Return a consumer group, share group or streams group, or None."""
         group = self.consumers.get(group_id) or self.shares.get(group_id)
         return group or self.streams.get(group_id)
@@ -106,20 +106,22 @@ class GroupTable:
         """Return all groups but the classic ones."""
         return (*self.consumers.values(), *self.shares.values(), *self.streams.values())
 
-    def is_known(self, group_id: str) -> bool:
+    def has_group(self, group_id: str) -> bool:
         """Return whether a group of any type has this id."""
-        return group_id in self.groups or self.modern(group_id) is not None
+        return group_id in self.groups or self.modern_group(group_id) is not None
 
-    def see_topics(self, topics: Topics, changed: Iterable[str]) -> None:
+    def update_topics(self, topics: Topics, changed: Iterable[str]) -> None:
         """Set the current topics. Groups check the changed ones at the next heartbeat."""
         self.topics = topics
         names = tuple(changed)
         for group in self.modern_groups():
-            subscribed = group.subscribed()
+            subscribed = group.subscribed_topics()
             if any(name in subscribed for name in names):
                 group.fresh_epoch = -1
 
-    def not_found(self, group_id: str, group_type: str, subject: str = "Group") -> KafkaError:
+    def not_found_error(
+        self, group_id: str, group_type: str, subject: str = "Group"
+    ) -> KafkaError:
         """Return the error for a group that does not exist, or that is of another type.
 
         Args:
@@ -128,10 +130,10 @@ class GroupTable:
         other = f"Group {group_id} is not a {group_type} group."
         missing = f"{subject} {group_id} not found."
         return KafkaError(
-            ErrorCode.GROUP_ID_NOT_FOUND, other if self.is_known(group_id) else missing
+            ErrorCode.GROUP_ID_NOT_FOUND, other if self.has_group(group_id) else missing
         )
 
-    def drop(self, group_id: str) -> None:
+    def remove_classic_group(self, group_id: str) -> None:
         """Remove a classic group and its deadlines."""
         group = self.groups.pop(group_id, None)
         if group is None:

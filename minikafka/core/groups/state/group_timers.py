@@ -32,15 +32,15 @@ class Timers:
         heappush(self._heap, (deadline_ms, self._count, key))
         if len(self._heap) > 2 * len(self._set) + _SLACK:
             # Each commit and each heartbeat replaces a deadline, and leaves an outdated entry.
-            self._rebuild()
+            self._rebuild_heap()
 
-    def schedule_until_taken(self, key: TimerKey, deadline_ms: int, action: Action) -> None:
+    def schedule_until_committed(self, key: TimerKey, deadline_ms: int, action: Action) -> None:
         """Run `action` at `deadline_ms`, and repeat it until its records are committed.
 
         It stops if the key gets another deadline.
         """
 
-        def act(now: Moment) -> Decision[None]:
+        def run_with_retry(now: Moment) -> Decision[None]:
             decision = action(now)
             if not decision.records:
                 return decision
@@ -50,14 +50,14 @@ class Timers:
                 if decision.on_commit is not None:
                     decision.on_commit(error, then)
                 if again:
-                    self.schedule_until_taken(key, then.ms + RETRY_MS, action)
+                    self.schedule_until_committed(key, then.ms + RETRY_MS, action)
 
             replays = decision.replays or decision.on_commit is None
             return Decision(decision.records, None, on_commit, replays)
 
-        self.schedule(key, deadline_ms, act)
+        self.schedule(key, deadline_ms, run_with_retry)
 
-    def bring_forward(self, chosen: Callable[[TimerKey], bool], now_ms: int) -> None:
+    def make_due_now(self, chosen: Callable[[TimerKey], bool], now_ms: int) -> None:
         """Set the deadlines of the chosen keys to now."""
         for key, (_, _, action) in tuple(self._set.items()):
             if chosen(key):
@@ -71,10 +71,10 @@ class Timers:
         for key, (deadline_ms, number, action) in self._set.items():
             if number > since and should_postpone(key):
                 self._set[key] = (deadline_ms + ms, number, action)
-        self._rebuild()
+        self._rebuild_heap()
         return self._count
 
-    def _rebuild(self) -> None:
+    def _rebuild_heap(self) -> None:
         self._heap = [(due, number, name) for name, (due, number, _) in self._set.items()]
         heapify(self._heap)
 

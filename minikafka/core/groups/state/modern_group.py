@@ -49,7 +49,7 @@ class ModernMember(Struct, frozen=True):
         """The error for a wrong epoch, and the name of the epoch in this member's protocol."""
         return ErrorCode.STALE_MEMBER_EPOCH, "member epoch"
 
-    def check_released(self, successor_id: str) -> None:
+    def check_instance_id_released(self, successor_id: str) -> None:
         """Raise KafkaError UNRELEASED_INSTANCE_ID unless this static member has left."""
         if self.epoch != LEAVE_STATIC_EPOCH:
             raise KafkaError(
@@ -115,7 +115,7 @@ class ModernGroup(ABC, Generic[M, T]):
             KafkaError: UNKNOWN_MEMBER_ID; FENCED_INSTANCE_ID if another member replaced this one.
         """
         if instance_id is not None:
-            holder_id = self.holder(instance_id).member_id
+            holder_id = self.require_static_member(instance_id).member_id
             if holder_id != member_id:
                 raise KafkaError(
                     ErrorCode.FENCED_INSTANCE_ID,
@@ -135,7 +135,7 @@ class ModernGroup(ABC, Generic[M, T]):
         member_id = None if instance_id is None else self.static_members.get(instance_id)
         return None if member_id is None else self.members[member_id]
 
-    def holder(self, instance_id: str) -> M:
+    def require_static_member(self, instance_id: str) -> M:
         """Return the member with this group.instance.id; raises KafkaError UNKNOWN_MEMBER_ID."""
         member = self.static_member(instance_id)
         if member is None:
@@ -146,7 +146,7 @@ class ModernGroup(ABC, Generic[M, T]):
 
     # --- checks of requests ----------------------------------------------------------------
 
-    def check_room(self, member_id: str, instance_id: str | None, size_max: int) -> None:
+    def check_max_size(self, member_id: str, instance_id: str | None, size_max: int) -> None:
         """Raise KafkaError GROUP_MAX_SIZE_REACHED if a new member exceeds the limit.
 
         A static member can replace the member with the same group.instance.id.
@@ -221,7 +221,7 @@ class ModernGroup(ABC, Generic[M, T]):
         """Whether the replay has deleted all that must go before the group itself."""
         return not self.members and not self.targets and self.assignment_epoch == -1
 
-    def removal(self, member_id: str) -> tuple[Any, ...]:
+    def member_tombstones(self, member_id: str) -> tuple[Any, ...]:
         """Return the records that delete a member."""
         return tuple(kind(self.group_id, member_id, None) for kind in self.MEMBER_RECORDS)
 
@@ -230,15 +230,15 @@ class ModernGroup(ABC, Generic[M, T]):
             raise BrokerBug(f"group {self.group_id} has targets, but no epoch of them")
         self.assignment_epoch, self.assigned_at_ms = target or (-1, 0)
 
-    def _store(self, member: M) -> None:
+    def _put_member(self, member: M) -> None:
         former = self.members.get(member.member_id)
         if former is not None and former.instance_id != member.instance_id:
-            self._forget_instance(former)
+            self._remove_instance_id(former)
         self.members[member.member_id] = member
         if member.instance_id is not None:
             self.static_members[member.instance_id] = member.member_id
 
-    def _remove(self, member_id: str) -> M | None:
+    def _remove_member(self, member_id: str) -> M | None:
         """Remove a member whose assignments are deleted, and return it; None if it is unknown."""
         member = self.members.get(member_id)
         if member is None:
@@ -246,10 +246,10 @@ class ModernGroup(ABC, Generic[M, T]):
         if member.epoch != LEAVE_EPOCH or member_id in self.targets:
             raise BrokerBug(f"member {member_id} of {self.group_id} goes, its assignment stays")
         del self.members[member_id]
-        self._forget_instance(member)
+        self._remove_instance_id(member)
         return member
 
-    def _forget_instance(self, member: M) -> None:
+    def _remove_instance_id(self, member: M) -> None:
         instance_id = member.instance_id
         # Another member may have replaced this one.
         if instance_id is not None and self.static_members.get(instance_id) == member.member_id:

@@ -78,7 +78,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         """The name of the state that clients get."""
         return "Stable" if self.members else "Empty"
 
-    def subscribed(
+    def subscribed_topics(
         self, changed: ShareMember | None = None, gone: Sequence[str] = ()
     ) -> dict[str, None]:
         """Return the names of all topics that members subscribe to.
@@ -96,7 +96,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             members[changed.member_id] = changed
         return dict.fromkeys(name for member in members.values() for name in member.topic_names)
 
-    def assigned(self) -> Partitions:
+    def target_partitions(self) -> Partitions:
         """Return all partitions in the target assignment."""
         return partitions_of(
             item for target in self.targets.values() for item in target.items()
@@ -121,7 +121,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
                 self.members.pop(member_id, None)
             case ShareMemberMetadata(_, member_id, StoredShareMember() as stored):
                 self.members[member_id] = replace(
-                    self._known(member_id),
+                    self._get_or_create_member(member_id),
                     rack_id=stored.rack_id,
                     client_id=stored.client_id,
                     client_host=stored.client_host,
@@ -137,7 +137,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         """See `ModernGroup`. Only the members must go first."""
         return not self.members
 
-    def _known(self, member_id: str) -> ShareMember:
+    def _get_or_create_member(self, member_id: str) -> ShareMember:
         return self.members.get(member_id) or ShareMember(member_id)
 
     def _replay_assignment(self, member_id: str, current: StoredShareAssignment | None) -> None:
@@ -147,16 +147,20 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
                 self.members[member_id] = gone
             return
         self.members[member_id] = replace(
-            self._known(member_id),
+            self._get_or_create_member(member_id),
             epoch=current.epoch,
             previous_epoch=current.previous_epoch,
             assigned=current.assigned,
         )
 
-    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[ShareGroupRecord, ...]:
+    def fencing_records(
+        self, gone: Sequence[str], topics: Topics
+    ) -> tuple[ShareGroupRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
-        stored = StoredEpoch(self.epoch + 1, group_hash(topics, self.subscribed(gone=gone)))
-        records = [record for member_id in gone for record in self.removal(member_id)]
+        stored = StoredEpoch(
+            self.epoch + 1, group_hash(topics, self.subscribed_topics(gone=gone))
+        )
+        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
         records.append(ShareEpoch(self.group_id, stored))
         if len(gone) == len(self.members):
             # The next member need not wait for `group.share.assignment.interval.ms`.

@@ -82,7 +82,7 @@ class StreamsMember(ModernMember, frozen=True):
         """See `ModernMember`."""
         return self.state is StreamsMemberState.UNREVOKED_TASKS
 
-    def away(self) -> StreamsMember:
+    def after_static_leave(self) -> StreamsMember:
         """Return a static member after it has left temporarily. It has revoked its tasks."""
         tasks = self.assigned
         kept = AssignedTasks(dict.fromkeys(tasks.active, 0), tasks.standby, tasks.warmup)
@@ -227,15 +227,15 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         )
         return "Stable" if all(reached) else "Reconciling"
 
-    def subscribed(self) -> Mapping[str, None]:
+    def subscribed_topics(self) -> Mapping[str, None]:
         """Return the names of all topics of the topology."""
         return {} if self.topology is None else self.topology.required_topics()
 
     def is_subscribed_to(self, topic: str) -> bool:
         """Return whether the tasks of a member read the topic."""
-        return bool(self.members) and self._reader_of(topic) is not None
+        return bool(self.members) and self._subtopology_of_topic(topic) is not None
 
-    def _reader_of(self, topic: str) -> str | None:
+    def _subtopology_of_topic(self, topic: str) -> str | None:
         """Return the id of the subtopology that reads a topic, or None."""
         subtopologies = () if self.topology is None else self.topology.subtopologies
         readers = [
@@ -273,22 +273,24 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         self._check_commit_epoch(member, member_epoch, speaks_epochs=speaks_epochs)
         if member_epoch < member.epoch:
             for topic, partition in partitions:
-                self._check_task(member, member_epoch, topic, partition)
+                self._check_task_assignment_epoch(member, member_epoch, topic, partition)
 
-    def _check_task(
+    def _check_task_assignment_epoch(
         self, member: StreamsMember, received: int, topic: str, partition: int
     ) -> None:
-        reader = self._reader_of(topic)
+        reader = self._subtopology_of_topic(topic)
         if reader is None:
-            raise _stale(f"Topic {topic} is not in the topology.")
+            raise _stale_epoch_error(f"Topic {topic} is not in the topology.")
         task = TaskId(reader, partition)
         name = f"{reader}-{partition}"
         pending = member.pending_revocation.active.get(task)
         since = member.assigned.active.get(task, pending)
         if since is None:
-            raise _stale(f"Task {name} is not assigned or pending revocation for member.")
+            raise _stale_epoch_error(
+                f"Task {name} is not assigned or pending revocation for member."
+            )
         if received < since:
-            raise _stale(
+            raise _stale_epoch_error(
                 f"Received member epoch {received} is older than assignment epoch {since} for "
                 f"task {name}."
             )
@@ -320,49 +322,51 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             case StreamsTargetAssignment(value=TargetTasks() as tasks):
                 self.targets[member_id] = tasks
             case StreamsMemberMetadata(value=None):
-                if self._remove(member_id) is not None:
+                if self._remove_member(member_id) is not None:
                     self.task_offsets.pop(member_id, None)
                     if not self.members:
                         self.shutdown_member_id = None
             case StreamsMemberMetadata(value=StoredStreamsMember() as stored):
-                self._update(self._known(member_id).with_metadata(stored))
+                self._update_member(self._get_or_create_member(member_id).with_metadata(stored))
             case StreamsAssignment(value=current):
                 if current is not None or member_id in self.members:
-                    self._update(self._known(member_id).with_assignment(current))
+                    self._update_member(
+                        self._get_or_create_member(member_id).with_assignment(current)
+                    )
 
-    def _known(self, member_id: str) -> StreamsMember:
+    def _get_or_create_member(self, member_id: str) -> StreamsMember:
         return self.members.get(member_id) or StreamsMember(member_id)
 
-    def _update(self, member: StreamsMember) -> None:
+    def _update_member(self, member: StreamsMember) -> None:
         former = self.members.get(member.member_id)
         if former is not None:
-            self._release(former)
-        self._store(member)
+            self._release_tasks(former)
+        self._put_member(member)
         for tasks in (member.assigned, member.pending_revocation):
             self.active_process |= dict.fromkeys(tasks.active, member.process_id)
-            for held, processes in self._replicas(tasks):
+            for held, processes in self._standby_and_warmup_owners(tasks):
                 for task in held:
                     processes.setdefault(task, set()).add(member.process_id)
 
-    def _replicas(
+    def _standby_and_warmup_owners(
         self, tasks: AssignedTasks
     ) -> tuple[tuple[frozenset[TaskId], dict[TaskId, set[str]]], ...]:
         return (tasks.standby, self.standby_processes), (tasks.warmup, self.warmup_processes)
 
-    def _release(self, member: StreamsMember) -> None:
+    def _release_tasks(self, member: StreamsMember) -> None:
         for tasks in (member.assigned, member.pending_revocation):
             for task in tasks.active:
                 if self.active_process.get(task) == member.process_id:
                     del self.active_process[task]
-            for held, processes in self._replicas(tasks):
+            for held, processes in self._standby_and_warmup_owners(tasks):
                 for task in held:
                     processes.get(task, set()).discard(member.process_id)
 
-    def fencing(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
+    def fencing_records(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
         """Return the records that remove members, and begin the next epoch with the same topics."""
         group_id = self.group_id
         epoch = self.epoch + 1
-        records = [record for member_id in gone for record in self.removal(member_id)]
+        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
         records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
         if len(gone) == len(self.members):
             records.append(StreamsTargetEpoch(group_id, StoredTarget(epoch)))
@@ -391,5 +395,5 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         assert len(targets) == len(set(targets)), "two targets"
 
 
-def _stale(text: str) -> KafkaError:
+def _stale_epoch_error(text: str) -> KafkaError:
     return KafkaError(ErrorCode.STALE_MEMBER_EPOCH, text)

@@ -59,33 +59,33 @@ def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
         if name not in topics.by_name
     }
     if absent:
-        text = f"Source topics {_summary(sorted(absent))} are missing."
+        text = f"Source topics {_summarize_topic_names(sorted(absent))} are missing."
         status = GroupStatus(StatusCode.MISSING_SOURCE_TOPICS, text)
         return ConfiguredTopology(topology.epoch, None, problem=status)
     try:
-        counts = _Counts(topology, topics)
+        counts = _PartitionCounts(topology, topics)
         missing = counts.missing_topics()
     except _UnfitTopicsError as error:
         status = GroupStatus(StatusCode.INCORRECTLY_PARTITIONED_TOPICS, str(error))
         return ConfiguredTopology(topology.epoch, None, problem=status)
     problem = None
     if missing:
-        text = f"Internal topics are missing: {_summary([topic.name for topic in missing])}"
+        text = f"Internal topics are missing: {_summarize_topic_names([topic.name for topic in missing])}"
         problem = GroupStatus(StatusCode.MISSING_INTERNAL_TOPICS, text)
     return ConfiguredTopology(topology.epoch, counts.subtopologies, missing, problem)
 
 
-def _summary(names: list[str]) -> str:
+def _summarize_topic_names(names: list[str]) -> str:
     text = ", ".join(names[:_SHOWN_MAX])
     more = len(names) - _SHOWN_MAX
     return f"{text} and {more} additional topics" if more > 0 else text
 
 
-def _invalid(text: str) -> KafkaError:
+def _invalid_topology_error(text: str) -> KafkaError:
     return KafkaError(ErrorCode.STREAMS_INVALID_TOPOLOGY, text)
 
 
-class _Counts:
+class _PartitionCounts:
     """The partition counts of the topics of a topology, existing or to be created.
 
     Attributes:
@@ -98,7 +98,7 @@ class _Counts:
             topology.subtopologies, key=lambda subtopology: subtopology.subtopology_id
         )
         self._decided = self._repartition_counts()
-        self._copartition()
+        self._enforce_copartitioning()
         for subtopology in self._topology:
             tasks = self._task_count(subtopology)
             self._decided |= {topic.name: tasks for topic in subtopology.state_changelog_topics}
@@ -106,24 +106,26 @@ class _Counts:
             subtopology.subtopology_id: ConfiguredSubtopology(
                 subtopology,
                 self._task_count(subtopology),
-                self._counted(subtopology.repartition_source_topics),
-                self._counted(subtopology.state_changelog_topics),
+                self._with_partition_counts(subtopology.repartition_source_topics),
+                self._with_partition_counts(subtopology.state_changelog_topics),
             )
             for subtopology in self._topology
         }
 
-    def _count(self, name: str) -> int | None:
+    def _partition_count(self, name: str) -> int | None:
         topic = self._topics.by_name.get(name)
         return self._decided.get(name) if topic is None else topic.partition_count
 
     def _task_count(self, subtopology: Subtopology) -> int:
         if not subtopology.sources:
-            raise _invalid(
+            raise _invalid_topology_error(
                 f"No source topics found for subtopology {subtopology.subtopology_id}"
             )
-        return max(self._count(name) or 0 for name in subtopology.sources)
+        return max(self._partition_count(name) or 0 for name in subtopology.sources)
 
-    def _counted(self, topics: Iterable[InternalTopic]) -> tuple[InternalTopic, ...]:
+    def _with_partition_counts(
+        self, topics: Iterable[InternalTopic]
+    ) -> tuple[InternalTopic, ...]:
         return tuple(
             replace(topic, partitions=topic.partitions or self._decided[topic.name])
             for topic in topics
@@ -141,25 +143,27 @@ class _Counts:
         while waiting:
             later = []
             for sink, part in waiting:
-                count = self._highest(part, counts)
+                count = self._max_source_partition_count(part, counts)
                 if sink not in counts and count is None:
                     later.append((sink, part))
                 elif count is not None:
                     counts.setdefault(sink, count)
             if len(later) == len(waiting):
-                raise _invalid(
+                raise _invalid_topology_error(
                     "Failed to compute number of partitions for all repartition topics. There "
                     "may be loops in the topology that cannot be resolved."
                 )
             waiting = later
         if any(topic.name not in counts for topic in sources):
-            raise _invalid(
+            raise _invalid_topology_error(
                 "Failed to compute number of partitions for all repartition topics, because a "
                 "repartition source topic is never used as a sink topic."
             )
         return counts
 
-    def _highest(self, part: Subtopology, counts: Mapping[str, int]) -> int | None:
+    def _max_source_partition_count(
+        self, part: Subtopology, counts: Mapping[str, int]
+    ) -> int | None:
         known = [
             counts[topic.name]
             for topic in part.repartition_source_topics
@@ -170,7 +174,7 @@ class _Counts:
 
     # --- joins -----------------------------------------------------------------------------
 
-    def _copartition(self) -> None:
+    def _enforce_copartitioning(self) -> None:
         """Give joined repartition topics the partition count of the topics they are joined with."""
         sources = [topic for part in self._topology for topic in part.repartition_source_topics]
         fixed = {topic.name: None for topic in sources if topic.partitions}
@@ -182,18 +186,20 @@ class _Counts:
                     part.repartition_source_topics[index].name
                     for index in group.repartition_source_topics
                 ]
-                counts = {name: self._count(name) or 0 for name in sorted(names)}
-                self._decided |= self._joined(counts, fixed, internal)
+                counts = {name: self._partition_count(name) or 0 for name in sorted(names)}
+                self._decided |= self._copartitioned_counts(counts, fixed, internal)
 
-    def _joined(
+    def _copartitioned_counts(
         self, counts: dict[str, int], fixed: Mapping[str, None], internal: Mapping[str, None]
     ) -> dict[str, int]:
         internal_counts = {name: count for name, count in counts.items() if name in internal}
         others = {name: count for name, count in counts.items() if name not in internal}
         if others:
-            count = _equal(others, others)
+            count = _require_equal_partition_counts(others, others)
         elif fixed:
-            count = _equal({name: self._count(name) or 0 for name in fixed}, internal_counts)
+            count = _require_equal_partition_counts(
+                {name: self._partition_count(name) or 0 for name in fixed}, internal_counts
+            )
         else:
             count = max(internal_counts.values(), default=0)
         for name, actual in internal_counts.items():
@@ -232,7 +238,7 @@ class _Counts:
         )
 
 
-def _equal(counts: Mapping[str, int], shown: Mapping[str, int]) -> int:
+def _require_equal_partition_counts(counts: Mapping[str, int], shown: Mapping[str, int]) -> int:
     """Return the count that all topics have; raise _UnfitTopicsError if they differ."""
     highest = max(counts.values())
     if min(counts.values()) < highest:

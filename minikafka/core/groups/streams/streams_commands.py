@@ -107,7 +107,7 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
         raise invalid_request("Regular expressions for source topics are not supported yet.")
     check_ids(command.member_id, command.group_id, command.instance_id, command.rack_id)
     if command.member_epoch == JOIN_EPOCH:
-        _check_joining(command)
+        _check_join_request(command)
         return
     if command.member_epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
         raise invalid_request("InstanceId can't be null.")
@@ -119,7 +119,7 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
         raise invalid_request("Topology can only be provided when (re-)joining.")
 
 
-def _check_joining(command: StreamsHeartbeat) -> None:
+def _check_join_request(command: StreamsHeartbeat) -> None:
     if command.rebalance_timeout_ms == -1:
         raise invalid_request("RebalanceTimeoutMs must be provided in first request.")
     owned = command.owned

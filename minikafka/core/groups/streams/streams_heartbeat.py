@@ -21,7 +21,11 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import Topics, group_hash
-from minikafka.core.groups.fencing import expect_revocation, expect_session, fence_members
+from minikafka.core.groups.fencing import (
+    fence_members,
+    schedule_session_timeout,
+    update_rebalance_timeout,
+)
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
 from minikafka.core.groups.records.record_parts import StoredTarget
@@ -73,10 +77,12 @@ def streams_heartbeat(
     if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
         return _leave(table, command, now)
     records: list[GroupRecord] = []
-    group = _group(table, command, records)
+    group = _get_or_create_group(table, command, records)
     if command.member_epoch == JOIN_EPOCH:
-        group.check_room(command.member_id, command.instance_id, table.limits.streams_max_size)
-    answer = _Beat(table, group, command, records, now).carry_out()
+        group.check_max_size(
+            command.member_id, command.instance_id, table.limits.streams_max_size
+        )
+    answer = _HeartbeatHandler(table, group, command, records, now).handle()
     return Decision(tuple(records), answer)
 
 
@@ -86,17 +92,19 @@ def _leave(
     """Remove a member. A static member can also leave temporarily, and return within its session."""
     group = table.streams.get(command.group_id)
     if group is None:
-        raise table.not_found(command.group_id, "streams")
+        raise table.not_found_error(command.group_id, "streams")
     if command.shuts_down:
         group.request_shutdown(command.member_id)
     member = group.member(command.member_id, command.instance_id)
     answer = StreamsHeartbeatAnswer(command.member_id, command.member_epoch)
     if command.member_epoch == LEAVE_STATIC_EPOCH:
-        return Decision((member.away().assignment_record(group.group_id),), answer)
+        return Decision(
+            (member.after_static_leave().assignment_record(group.group_id),), answer
+        )
     return fence_members(table, group, (member.member_id,), now, answer)
 
 
-def _group(
+def _get_or_create_group(
     table: GroupTable, command: StreamsHeartbeat, records: list[GroupRecord]
 ) -> StreamsGroup:
     """Return the group. If it does not exist or is an empty classic group, create it."""
@@ -105,16 +113,16 @@ def _group(
     if group is not None:
         return group
     if command.member_epoch != JOIN_EPOCH:
-        raise table.not_found(group_id, "streams", "Streams group")
+        raise table.not_found_error(group_id, "streams", "Streams group")
     classic = table.groups.get(group_id)
     if classic is not None and classic.state is GroupState.EMPTY:
         records.append(GroupMetadata(group_id, None))
-    elif table.is_known(group_id):
-        raise table.not_found(group_id, "streams")
+    elif table.has_group(group_id):
+        raise table.not_found_error(group_id, "streams")
     return StreamsGroup(group_id)
 
 
-class _Beat:
+class _HeartbeatHandler:
     """Carries out the steps for one heartbeat, and adds their records to `records`.
 
     Attributes:
@@ -139,32 +147,32 @@ class _Beat:
         self._joins = command.member_epoch == JOIN_EPOCH
         self.replaced_id: str | None = None
 
-    def carry_out(self) -> StreamsHeartbeatAnswer:
+    def handle(self) -> StreamsHeartbeatAnswer:
         """Return the response after all steps."""
         group = self._group
         command = self._command
-        member = self._member()
-        updated = self._updated(member)
+        member = self._get_or_create_member()
+        updated = self._with_heartbeat_settings(member)
         changed = updated != member
         if changed:
             self._records.append(updated.metadata_record(group.group_id))
             # A static member that returns unchanged keeps its tasks.
-            changed = command.instance_id is None or _matters(member, updated)
-        topology = self._topology(updated)
-        configured, metadata_hash = self._configured(topology)
+            changed = command.instance_id is None or _change_affects_assignment(member, updated)
+        topology = self._get_or_initialize_topology(updated)
+        configured, metadata_hash = self._configure_topology(topology)
         check_tasks(configured, command.owned)
-        self._note_offsets()
-        epoch = self._next_epoch(configured, metadata_hash, changed)
-        target_epoch, target = self._target(epoch, configured, updated)
-        reconciled = self._reconciled(updated, target_epoch, target)
+        self._update_task_offsets()
+        epoch = self._maybe_bump_group_epoch(configured, metadata_hash, changed)
+        target_epoch, target = self._update_target_assignment(epoch, configured, updated)
+        reconciled = self._reconcile_member(updated, target_epoch, target)
         if command.shuts_down:
             group.request_shutdown(command.member_id)
-        expect_session(self._table, group, reconciled, self._now)
-        return self._answer(member, reconciled, configured)
+        schedule_session_timeout(self._table, group, reconciled, self._now)
+        return self._build_answer(member, reconciled, configured)
 
     # --- the member ------------------------------------------------------------------------
 
-    def _member(self) -> StreamsMember:
+    def _get_or_create_member(self) -> StreamsMember:
         group = self._group
         command = self._command
         member_id = command.member_id
@@ -172,29 +180,29 @@ class _Beat:
         if self._joins:
             holder = group.static_member(instance_id)
             if holder is not None:
-                return self._returned(holder)
+                return self._replace_static_member(holder)
             return group.members.get(member_id, StreamsMember(member_id))
         member = group.member(member_id, instance_id)
-        owns_no_more = _is_part(command.owned, member)
+        owns_no_more = _owns_only_assigned(command.owned, member)
         group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
         return member
 
-    def _returned(self, holder: StreamsMember) -> StreamsMember:
+    def _replace_static_member(self, holder: StreamsMember) -> StreamsMember:
         """Return a static member that joins in place of its old member id (KIP-345)."""
         group = self._group
         member_id = self._command.member_id
-        holder.check_released(member_id)
+        holder.check_instance_id_released(member_id)
         if holder.member_id != member_id:
             self.replaced_id = holder.member_id
         member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
         target = group.targets.get(holder.member_id, _NO_TARGET)
-        self._records += group.removal(holder.member_id)
+        self._records += group.member_tombstones(holder.member_id)
         self._records.append(member.metadata_record(group.group_id))
         self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
         self._records.append(member.assignment_record(group.group_id))
         return member
 
-    def _updated(self, member: StreamsMember) -> StreamsMember:
+    def _with_heartbeat_settings(self, member: StreamsMember) -> StreamsMember:
         """Return the member with the settings of this request. Omitted fields keep their values."""
         command = self._command
         given: dict[str, object] = {
@@ -215,7 +223,7 @@ class _Beat:
             member, client_id=command.client_id, client_host=command.client_host, **fields
         )
 
-    def _note_offsets(self) -> None:
+    def _update_task_offsets(self) -> None:
         command = self._command
         known = self._group.task_offsets
         if command.offsets is None and command.end_offsets is None:
@@ -228,7 +236,7 @@ class _Beat:
 
     # --- the topology ----------------------------------------------------------------------
 
-    def _topology(self, updated: StreamsMember) -> Topology:
+    def _get_or_initialize_topology(self, updated: StreamsMember) -> Topology:
         """Return the topology of the group. The first member sets it."""
         given = self._command.topology
         known = self._group.topology
@@ -240,19 +248,23 @@ class _Beat:
                 )
             self._records.append(StreamsGroupTopology(self._group.group_id, given))
             return given
-        if given is not None and given.epoch >= known.epoch and not _equal(given, known):
+        if (
+            given is not None
+            and given.epoch >= known.epoch
+            and not _topologies_equal(given, known)
+        ):
             raise KafkaError(
                 ErrorCode.INVALID_REQUEST, "Topology updates are not supported yet."
             )
         if updated.topology_epoch < known.epoch:
-            self._tell(
+            self._add_status(
                 StatusCode.STALE_TOPOLOGY,
                 f"The member's topology epoch {updated.topology_epoch} is behind the group's "
                 f"topology epoch {known.epoch}.",
             )
         return known
 
-    def _configured(self, topology: Topology) -> tuple[ConfiguredTopology, int]:
+    def _configure_topology(self, topology: Topology) -> tuple[ConfiguredTopology, int]:
         """Return the topology with its topics, and their hash. Compare them if they may differ."""
         group = self._group
         topics = self._table.topics
@@ -264,12 +276,12 @@ class _Beat:
                 configured = group.configured = configure_topics(topology, topics)
         return configured, metadata_hash
 
-    def _tell(self, code: StatusCode, detail: str) -> None:
+    def _add_status(self, code: StatusCode, detail: str) -> None:
         self._statuses.append(GroupStatus(code, detail))
 
     # --- the assignment --------------------------------------------------------------------
 
-    def _next_epoch(
+    def _maybe_bump_group_epoch(
         self, configured: ConfiguredTopology, metadata_hash: int, changed: bool
     ) -> int:
         """Return the resulting group epoch; add its record if it is a new one."""
@@ -290,7 +302,7 @@ class _Beat:
         group.fresh_epoch = epoch
         return epoch
 
-    def _target(
+    def _update_target_assignment(
         self, epoch: int, configured: ConfiguredTopology, updated: StreamsMember
     ) -> tuple[int, TargetTasks]:
         """Return the epoch of the target assignment, and the member's part of it."""
@@ -306,19 +318,19 @@ class _Beat:
             _schedule_first_assignment(self._table, group.group_id, settings, now)
         if self._table.timers.is_set(key):
             text = "Assignment delayed due to the configured initial rebalance delay."
-            self._tell(StatusCode.ASSIGNMENT_DELAYED, text)
+            self._add_status(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, _NO_TARGET
         former = group.targets.get(self.replaced_id or updated.member_id, _NO_TARGET)
         if group.assignment_epoch >= epoch:
             return group.assignment_epoch, former
         if not group.may_assign(settings.assignment_interval_ms, now.timestamp_ms):
             text = "Assignment delayed due to the configured assignment interval."
-            self._tell(StatusCode.ASSIGNMENT_DELAYED, text)
+            self._add_status(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, former
         members = dict(group.members)
         members.pop(self.replaced_id or "", None)
         members[updated.member_id] = updated
-        targets = _assign(group, members, configured, settings)
+        targets = _compute_target_assignment(group, members, configured, settings)
         for member_id, target in targets.items():
             held = group.targets.get(member_id)
             if self.replaced_id is not None and member_id == updated.member_id:
@@ -329,7 +341,7 @@ class _Beat:
         self._records.append(StreamsTargetEpoch(group.group_id, stored))
         return epoch, targets[updated.member_id]
 
-    def _reconciled(
+    def _reconcile_member(
         self, updated: StreamsMember, target_epoch: int, target: TargetTasks
     ) -> StreamsMember:
         group = self._group
@@ -340,12 +352,12 @@ class _Beat:
         if reconciled == updated:
             return updated
         self._records.append(reconciled.assignment_record(group.group_id))
-        expect_revocation(self._table, group.group_id, reconciled, self._now)
+        update_rebalance_timeout(self._table, group.group_id, reconciled, self._now)
         return reconciled
 
     # --- the response ----------------------------------------------------------------------
 
-    def _answer(
+    def _build_answer(
         self, member: StreamsMember, updated: StreamsMember, configured: ConfiguredTopology
     ) -> StreamsHeartbeatAnswer:
         group = self._group
@@ -362,7 +374,7 @@ class _Beat:
                 if member_id not in (updated.member_id, self.replaced_id)
             ]
             endpoints = _endpoint_partitions((*shown, updated), configured, self._table.topics)
-        self._tell_conditions(updated, configured)
+        self._add_group_statuses(updated, configured)
         return StreamsHeartbeatAnswer(
             updated.member_id,
             updated.epoch,
@@ -376,12 +388,14 @@ class _Beat:
             configured.missing,
         )
 
-    def _tell_conditions(self, updated: StreamsMember, configured: ConfiguredTopology) -> None:
+    def _add_group_statuses(
+        self, updated: StreamsMember, configured: ConfiguredTopology
+    ) -> None:
         if configured.problem is not None:
             self._statuses.append(configured.problem)
         requester = self._group.shutdown_member_id
         if requester is not None:
-            self._tell(
+            self._add_status(
                 StatusCode.SHUTDOWN_APPLICATION,
                 f"Streams group member {requester} encountered a fatal error and requested a "
                 "shutdown for the entire application.",
@@ -389,7 +403,7 @@ class _Beat:
         names = [name for name, _ in updated.tags]
         absent = [tag for tag in self._settings.rack_tags if tag not in names]
         if absent and self._command.gets_tag_status:
-            self._tell(
+            self._add_status(
                 StatusCode.MISSING_CLIENT_TAGS,
                 f"Missing required client tags for rack-aware standby assignment: "
                 f"[{', '.join(absent)}]. Configure them via 'client.tag.<tagKey>' in your "
@@ -397,7 +411,7 @@ class _Beat:
             )
 
 
-def _is_part(owned: TargetTasks | None, member: StreamsMember) -> bool:
+def _owns_only_assigned(owned: TargetTasks | None, member: StreamsMember) -> bool:
     assigned = member.assigned
     return (
         owned is not None
@@ -435,7 +449,7 @@ def _endpoint_partitions(
     )
 
 
-def _equal(given: Topology, known: Topology) -> bool:
+def _topologies_equal(given: Topology, known: Topology) -> bool:
     """Return whether two topologies are equal, in whatever order their parts are."""
     parts = {subtopology.subtopology_id: subtopology for subtopology in given.subtopologies}
     return given.epoch == known.epoch and parts == {
@@ -443,13 +457,13 @@ def _equal(given: Topology, known: Topology) -> bool:
     }
 
 
-def _matters(member: StreamsMember, updated: StreamsMember) -> bool:
+def _change_affects_assignment(member: StreamsMember, updated: StreamsMember) -> bool:
     """Return whether the change of a static member can affect the assignment."""
     names = ("topology_epoch", "rack_id", "tags", "process_id")
     return any(getattr(member, name) != getattr(updated, name) for name in names)
 
 
-def _assign(
+def _compute_target_assignment(
     group: StreamsGroup,
     members: dict[str, StreamsMember],
     configured: ConfiguredTopology,
@@ -487,7 +501,7 @@ def _schedule_first_assignment(
         group = table.streams.get(group_id)
         if group is None or not group.members or group.configured is None:
             return NOTHING
-        targets = _assign(group, group.members, group.configured, settings)
+        targets = _compute_target_assignment(group, group.members, group.configured, settings)
         records: list[GroupRecord] = [
             StreamsTargetAssignment(group_id, member_id, target)
             for member_id, target in targets.items()

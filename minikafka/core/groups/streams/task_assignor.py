@@ -55,17 +55,17 @@ class _Quota:
     def __init__(self, task_count: int, member_count: int) -> None:
         self._tasks = task_count
         self._members = member_count
-        self.per_member = self._share()
+        self.per_member = self._compute_per_member()
 
-    def _share(self) -> int:
+    def _compute_per_member(self) -> int:
         return -(-self._tasks // self._members) if self._members else 0
 
-    def reached(self, task_count: int) -> None:
+    def exclude_member_if_full(self, task_count: int) -> None:
         """Take a member that has its share out of the calculation."""
         if task_count == self.per_member:
             self._members -= 1
             self._tasks -= task_count
-            self.per_member = self._share()
+            self.per_member = self._compute_per_member()
 
 
 class _Process:
@@ -98,7 +98,7 @@ class _Assignor:
         self._had_active = {
             task: member_id for member_id, member in members.items() for task in member.active
         }
-        self._had_state = _holders(members)
+        self._had_state = _state_holders_by_task(members)
         self._active: dict[str, list[TaskId]] = {member_id: [] for member_id in members}
         self._standby: dict[str, list[TaskId]] = {member_id: [] for member_id in members}
         count = sum(source.task_count for source in sources.values())
@@ -120,20 +120,20 @@ class _Assignor:
                     TaskId(subtopology_id, number) for number in range(source.task_count)
                 )
 
-    def _process(self, member_id: str) -> _Process:
+    def _process_of(self, member_id: str) -> _Process:
         return self._processes[self._members[member_id].process_id]
 
-    def _count(self, member_id: str) -> int:
-        return self._process(member_id).counts[member_id]
+    def _task_count(self, member_id: str) -> int:
+        return self._process_of(member_id).counts[member_id]
 
-    def _give(self, task: TaskId, member_id: str, *, active: bool) -> None:
-        process = self._process(member_id)
+    def _assign_task(self, task: TaskId, member_id: str, *, active: bool) -> None:
+        process = self._process_of(member_id)
         process.counts[member_id] += 1
         process.tasks.add(task)
         (self._active if active else self._standby)[member_id].append(task)
         if active:
-            self._active_quota.reached(process.counts[member_id])
-        self._quota.reached(process.counts[member_id])
+            self._active_quota.exclude_member_if_full(process.counts[member_id])
+        self._quota.exclude_member_if_full(process.counts[member_id])
 
     def _least_loaded(self, candidates: Iterable[str]) -> str | None:
         """Return the first candidate, or a later one with less load in process and thread."""
@@ -141,8 +141,8 @@ class _Assignor:
         process_load = 0.0
         member_load = 0
         for member_id in candidates:
-            process = self._process(member_id)
-            count = self._count(member_id)
+            process = self._process_of(member_id)
+            count = self._task_count(member_id)
             if best is None or (process.load < process_load and count < member_load):
                 best = member_id
                 process_load = process.load
@@ -153,31 +153,36 @@ class _Assignor:
 
     def assign_active(self) -> None:
         """Give each task to one member."""
-        tasks = sorted(self._tasks(stateful_only=False), key=_by_partition)
-        tasks = self._return_active(tasks, self._had_active.get)
-        tasks = self._return_active(
+        tasks = sorted(self._tasks(stateful_only=False), key=_partition_sort_key)
+        tasks = self._assign_active_to_holders(tasks, self._had_active.get)
+        tasks = self._assign_active_to_holders(
             tasks, lambda task: self._least_loaded(self._had_state.get(task, ()))
         )
         for task in sorted(tasks):
             process = min(self._processes.values(), key=lambda candidate: candidate.load)
-            self._give(task, process.least_loaded(), active=True)
+            self._assign_task(task, process.least_loaded(), active=True)
 
-    def _return_active(self, tasks: Iterable[TaskId], holder: _Holder) -> list[TaskId]:
+    def _assign_active_to_holders(
+        self, tasks: Iterable[TaskId], holder: _Holder
+    ) -> list[TaskId]:
         """Give tasks to members that hold their state, and return the tasks that are left."""
         left = []
         for task in tasks:
             member_id = holder(task)
-            if member_id is None or self._count(member_id) >= self._active_quota.per_member:
+            if (
+                member_id is None
+                or self._task_count(member_id) >= self._active_quota.per_member
+            ):
                 left.append(task)
             else:
-                self._give(task, member_id, active=True)
+                self._assign_task(task, member_id, active=True)
         return left
 
     # --- standby tasks ---------------------------------------------------------------------
 
     def assign_standby(self) -> None:
         """Give copies of stateful tasks to other processes, as far as processes suffice."""
-        tasks = sorted(self._tasks(stateful_only=True), key=_by_partition, reverse=True)
+        tasks = sorted(self._tasks(stateful_only=True), key=_partition_sort_key, reverse=True)
         left: dict[TaskId, int] = {}
         for task in tasks if self._standby_count else ():
             for given in range(self._standby_count):
@@ -185,7 +190,7 @@ class _Assignor:
                 if member_id is None:
                     left[task] = self._standby_count - given
                     break
-                self._give(task, member_id, active=False)
+                self._assign_task(task, member_id, active=False)
         for task in sorted(left, reverse=True):
             for _ in range(left[task]):
                 free = [
@@ -196,7 +201,7 @@ class _Assignor:
                 if not free:
                     break
                 process = min(free, key=lambda candidate: candidate.load)
-                self._give(task, process.least_loaded(), active=False)
+                self._assign_task(task, process.least_loaded(), active=False)
 
     def _standby_holder(self, task: TaskId) -> str | None:
         """Return a member that has the state of a task and room for it, or None."""
@@ -204,22 +209,22 @@ class _Assignor:
         if before is not None and self._has_room(before, task):
             return before
         holders = self._had_state.get(task, ())
-        free = [holder for holder in holders if task not in self._process(holder).tasks]
+        free = [holder for holder in holders if task not in self._process_of(holder).tasks]
         member_id = self._least_loaded(free)
         return member_id if member_id is not None and self._has_room(member_id, task) else None
 
     def _has_room(self, member_id: str, task: TaskId) -> bool:
         return (
-            task not in self._process(member_id).tasks
-            and self._count(member_id) < self._quota.per_member
+            task not in self._process_of(member_id).tasks
+            and self._task_count(member_id) < self._quota.per_member
         )
 
 
-def _by_partition(task: TaskId) -> tuple[int, str]:
+def _partition_sort_key(task: TaskId) -> tuple[int, str]:
     return task.partition, task.subtopology_id
 
 
-def _holders(members: Mapping[str, TaskMember]) -> Mapping[TaskId, Sequence[str]]:
+def _state_holders_by_task(members: Mapping[str, TaskMember]) -> Mapping[TaskId, Sequence[str]]:
     """Return the members with a standby copy of each task, the most complete first, then others."""
     ranked: dict[TaskId, list[tuple[bool, int, str]]] = {}
     for member_id, member in members.items():

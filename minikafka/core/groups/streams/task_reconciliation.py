@@ -49,20 +49,24 @@ def reconcile_tasks(
     """
     step = _TaskStep(group, member, target_epoch, target, owned)
     if member.state is StreamsMemberState.STABLE:
-        return member if member.epoch == target_epoch else step.next(member.epoch)
+        return (
+            member
+            if member.epoch == target_epoch
+            else step.compute_next_assignment(member.epoch)
+        )
     if member.state is StreamsMemberState.UNREVOKED_TASKS:
         if step.still_owns(member.pending_revocation):
             return member
-        return step.next(member.epoch + 1)
+        return step.compute_next_assignment(member.epoch + 1)
     if member.state is StreamsMemberState.UNRELEASED_TASKS:
-        return step.next(member.epoch)
+        return step.compute_next_assignment(member.epoch)
     if owned is None or owned != TargetTasks():
         raise KafkaError(
             ErrorCode.FENCED_MEMBER_EPOCH,
             "The streams group member is in a unknown state. "
             "The member must abandon all its tasks and rejoin.",
         )
-    return step.next(target_epoch)
+    return step.compute_next_assignment(target_epoch)
 
 
 class _TaskStep:
@@ -91,7 +95,7 @@ class _TaskStep:
             or owned.warmup & tasks.warmup
         )
 
-    def next(self, epoch: int) -> StreamsMember:
+    def compute_next_assignment(self, epoch: int) -> StreamsMember:
         """Return the member after it revoked tasks or got free ones.
 
         Args:
@@ -105,7 +109,7 @@ class _TaskStep:
             target.standby - current.standby,
             target.warmup - current.warmup,
         )
-        free = self._free(missing)
+        free = self._assignable_tasks(missing)
         # The member has the state of these, so they only change their role.
         to_standby = free.standby & (active | current.warmup)
         to_warmup = free.warmup & current.standby
@@ -146,7 +150,7 @@ class _TaskStep:
             pending_revocation=revoked,
         )
 
-    def _free(self, tasks: TargetTasks) -> TargetTasks:
+    def _assignable_tasks(self, tasks: TargetTasks) -> TargetTasks:
         """Return the tasks that the member can get now."""
         group = self._group
         current = self._member.assigned
@@ -155,32 +159,36 @@ class _TaskStep:
         standby = group.standby_processes
         warmup = group.warmup_processes
 
-        def is_held(copies: Mapping[TaskId, set[str]], task: TaskId) -> bool:
+        def process_has_copy(copies: Mapping[TaskId, set[str]], task: TaskId) -> bool:
             return process_id in copies.get(task, ())
 
-        def is_copied(task: TaskId) -> bool:
+        def other_thread_has_copy(task: TaskId) -> bool:
             """Return whether another member of the process has a copy."""
-            return (is_held(standby, task) and task not in current.standby) or (
-                is_held(warmup, task) and task not in current.warmup
+            return (process_has_copy(standby, task) and task not in current.standby) or (
+                process_has_copy(warmup, task) and task not in current.warmup
             )
 
-        def runs_here(task: TaskId) -> bool:
+        def is_active_in_process(task: TaskId) -> bool:
             return active.get(task) == process_id
 
         return TargetTasks(
             frozenset(
-                task for task in tasks.active if task not in active and not is_copied(task)
+                task
+                for task in tasks.active
+                if task not in active and not other_thread_has_copy(task)
             ),
             frozenset(
                 task
                 for task in tasks.standby
-                if not (runs_here(task) and task not in current.active)
-                and not is_held(standby, task)
-                and not is_copied(task)
+                if not (is_active_in_process(task) and task not in current.active)
+                and not process_has_copy(standby, task)
+                and not other_thread_has_copy(task)
             ),
             frozenset(
                 task
                 for task in tasks.warmup
-                if not runs_here(task) and not is_held(warmup, task) and not is_copied(task)
+                if not is_active_in_process(task)
+                and not process_has_copy(warmup, task)
+                and not other_thread_has_copy(task)
             ),
         )

@@ -19,14 +19,14 @@ from minikafka.core.log.damage.damage_scan import (
     header_at,
 )
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX
-from minikafka.core.log.damage.mending import keep_cut, set_damage_aside
+from minikafka.core.log.damage.mending import save_removed_bytes, set_damage_aside
 from minikafka.core.log.directory import claim_directory, claimed_by, labelled_partition
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.file_batches import checked_batches
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.opening import loaded_segments
 from minikafka.core.log.recovery import LostPart, read_log_start, write_log_start
-from minikafka.core.log.recovery_point import delete_points, latest_point, offsets_of
+from minikafka.core.log.recovery_point import delete_points, latest_point, offsets_in_file_names
 from minikafka.core.log.segment import Segment, segment_name
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
@@ -53,28 +53,30 @@ class StartupRepair:
     ) -> None:
         self._storage = storage
         self._name = name
-        self._bases = list(offsets_of(storage.list(f"{name}/"), ".log"))
-        self._known = known if known is not None and self._are_files_of(known) else None
+        self._bases = list(offsets_in_file_names(storage.list(f"{name}/"), ".log"))
+        self._known = known if known is not None and self._has_original_files(known) else None
         # The offset that each file had reached, by base offset.
         self._ends = {} if self._known is None else {b: e for b, e, _ in self._known.segments}
-        self._durable_end = max(offsets_of(storage.list(f"{name}/"), ".snapshot"), default=0)
+        self._durable_end = max(
+            offsets_in_file_names(storage.list(f"{name}/"), ".snapshot"), default=0
+        )
         if known is not None and not known.segments and self._size() < known.size:
             self._durable_end = known.log_end_offset  # an earlier release wrote the record
         self._read: dict[Offset, None] = {}
         self.is_mended = False
         self._create_missing_files()
         self.segments = loaded_segments(storage, name, memory, repair=False)
-        while self._repair_first_damaged() or self._drop_wrong_points():
+        while self._repair_first_damaged() or self._drop_wrong_recovery_points():
             self.segments.close()
             self.segments = loaded_segments(storage, name, memory, repair=False)
         for part in self.segments.lost:
-            self._report(part)
+            self._report_lost_part(part)
         self.segments.repair()
 
     def _size(self) -> int:
         return sum(self._storage.size(segment_name(self._name, base)) for base in self._bases)
 
-    def _are_files_of(self, known: LogExtent) -> bool:
+    def _has_original_files(self, known: LogExtent) -> bool:
         """Return False if a user has put other files in, such as those of another replica."""
         sizes = {base: size for base, _, size in known.segments}
         return bool(sizes) and all(
@@ -98,7 +100,9 @@ class StartupRepair:
             if start is not None and start < self._bases[0]:
                 self._ends[start] = self._bases[0]
         elif known is None:
-            first = min(offsets_of(storage.list(f"{name}/"), ".index"), default=start or 0)
+            first = min(
+                offsets_in_file_names(storage.list(f"{name}/"), ".index"), default=start or 0
+            )
             if first < self._durable_end:
                 self._ends[first] = self._durable_end
         missing = sorted(self._ends.keys() - self._bases)
@@ -120,7 +124,7 @@ class StartupRepair:
                 continue
             self._read[base] = None
             expected = self._expected_file(base)
-            if not self._is_only_torn(segment, expected):
+            if not self._has_only_torn_tail(segment, expected):
                 first = expected.start(base, self.segments.epoch_before(segment))
                 if set_damage_aside(self._storage, segment.name, first, expected):
                     self.is_mended = True
@@ -138,11 +142,11 @@ class StartupRepair:
                 yield segment
         if known is not None:
             offsets = known.log_start_offset, known.log_end_offset
-            yield from _in_other_epochs(segments, EpochCache(known.epochs), *offsets)
+            yield from _segments_with_wrong_epochs(segments, EpochCache(known.epochs), *offsets)
         if segments and (segments.lost or segments.active.next_offset < self._durable_end):
             yield segments.active
 
-    def _is_only_torn(self, segment: Segment, expected: KnownFile) -> bool:
+    def _has_only_torn_tail(self, segment: Segment, expected: KnownFile) -> bool:
         """Return True if nothing valid follows the loaded batches of the last file.
 
         This saves reading the whole file after a power loss.
@@ -176,14 +180,14 @@ class StartupRepair:
             next_epoch = NO_LEADER_EPOCH if following is None else following.leader_epoch
         return KnownFile(gaps_below, end, limit, EpochCache(epochs), below, next_epoch)
 
-    def _drop_wrong_points(self) -> bool:
+    def _drop_wrong_recovery_points(self) -> bool:
         """Delete the recovery points if their epochs are not those of the batches."""
         point = self.segments.point
         if point is None or not self._bases:
             return False
         epochs = EpochCache(point.epochs)
         start = read_log_start(self._storage, self._name) or self._bases[0]
-        wrong = _in_other_epochs(self.segments, epochs, start, point.offset)
+        wrong = _segments_with_wrong_epochs(self.segments, epochs, start, point.offset)
         if self._known is not None:
             known = [entry for entry in self._known.epochs if entry[1] < point.offset]
             if _epochs_from(epochs, self._known.log_start_offset) == known:
@@ -197,7 +201,7 @@ class StartupRepair:
         delete_points(self._storage, self._name, 0)
         return True
 
-    def _report(self, part: LostPart) -> None:
+    def _report_lost_part(self, part: LostPart) -> None:
         """Name a part that leaves the log, and keep it unless it is the start of a batch."""
         header = header_at(self._storage, part.file, part.position)
         detail = f"at byte {part.position}: removed {part.size} bytes"
@@ -207,7 +211,9 @@ class StartupRepair:
             problem = f"is incomplete {detail}"
         else:
             end = part.position + part.size
-            kept = keep_cut(self._storage, part.file, part.position, end, part.next_offset)
+            kept = save_removed_bytes(
+                self._storage, part.file, part.position, end, part.next_offset
+            )
             problem = f"is damaged {detail}, which {kept} keeps"
         logger.warning(
             "%s %s. This broker copies the records from offset %d on if the leader has them.",
@@ -223,7 +229,7 @@ def _epochs_from(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
     return later.entries
 
 
-def _in_other_epochs(
+def _segments_with_wrong_epochs(
     segments: Segments, epochs: EpochCache, start: Offset, end: Offset
 ) -> Iterator[Segment]:
     """Yield the segments in which a batch at the edge of an epoch or a file has another epoch."""

@@ -12,7 +12,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.stored_segment import StoredSegment
 
 
-def verification(log: PartitionLog) -> Iterator[int]:
+def verify_and_repair(log: PartitionLog) -> Iterator[int]:
     """Verify and repair a log; yield the size of each batch, so that the caller can pause.
 
     The log may change in the pauses.
@@ -21,7 +21,7 @@ def verification(log: PartitionLog) -> Iterator[int]:
     for segment in tuple(log.segments):
         if not isinstance(segment, StoredSegment) or segment.base_offset >= end:
             continue
-        if not (yield from _is_sound(segment)):
+        if not (yield from _verify_segment(segment)):
             log.repair_segment(segment)
         elif segment in log.segments:
             # The start has built them again if their files were missing or did not fit.
@@ -29,7 +29,7 @@ def verification(log: PartitionLog) -> Iterator[int]:
     log.unverified_below = 0
 
 
-def _is_sound(segment: StoredSegment) -> Generator[int, None, bool]:
+def _verify_segment(segment: StoredSegment) -> Generator[int, None, bool]:
     end = segment.next_offset
     latest_ms = segment.max_timestamp_ms
     check = segment.index_check()

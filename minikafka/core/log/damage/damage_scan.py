@@ -74,8 +74,8 @@ def find_damage(
     """Yield the damaged and the missing parts of a file, from a location on."""
     size = storage.size(name)
     while True:
-        location = _end_of_valid(storage, name, location, expected)
-        after = _next_valid(storage, name, location, expected)
+        location = _end_of_valid_batches(storage, name, location, expected)
+        after = _find_next_valid_batch(storage, name, location, expected)
         if after is None:
             break
         yield Damage(location, after)
@@ -109,13 +109,13 @@ def header_at(storage: Storage, name: str, position: int) -> Batch | None:
     return Batch(memoryview(data)) if len(data) == HEADER_BYTES else None
 
 
-def _end_of_valid(
+def _end_of_valid_batches(
     storage: Storage, name: str, location: FileLocation, expected: KnownFile
 ) -> FileLocation:
     """Return the location after the valid batches that begin at `location`."""
     before_jump = None
     for batch in checked_batches(storage, name, location.position):
-        if not _follows(batch, location, expected):
+        if not _is_next_batch(batch, location, expected):
             # If the last batch jumped ahead and this one goes back, the last one is wrong.
             goes_back = (
                 batch.base_offset < location.offset or batch.leader_epoch < location.epoch
@@ -123,7 +123,7 @@ def _end_of_valid(
             if (
                 before_jump is not None
                 and goes_back
-                and _is_later(batch, before_jump, expected)
+                and _is_plausible_later_batch(batch, before_jump, expected)
             ):
                 return before_jump
             break
@@ -142,7 +142,7 @@ def _end_of_valid(
     return location
 
 
-def _next_valid(
+def _find_next_valid_batch(
     storage: Storage, name: str, location: FileLocation, expected: KnownFile
 ) -> FileLocation | None:
     """Return the location of the first valid batch after the damage at `location`, or None."""
@@ -151,13 +151,13 @@ def _next_valid(
         return None
     if header.size >= HEADER_BYTES:
         position = location.position + header.size
-        batch = _valid_at(storage, name, position, location, expected)
+        batch = _valid_batch_at(storage, name, position, location, expected)
         if batch is not None:
             return FileLocation(position, batch.base_offset, batch.leader_epoch)
     for position in _candidate_positions(storage, name, location.position + 1):
-        batch = _valid_at(storage, name, position, location, expected)
+        batch = _valid_batch_at(storage, name, position, location, expected)
         # The value of a record may look like a batch, but the next batch does not follow it.
-        if batch is not None and _is_continued(
+        if batch is not None and _is_at_next_batch_or_end(
             storage, name, _location_after(batch, position), expected
         ):
             return FileLocation(position, batch.base_offset, batch.leader_epoch)
@@ -173,7 +173,7 @@ def _candidate_positions(storage: Storage, name: str, position: int) -> Iterator
                 yield start + match.start()
 
 
-def _valid_at(
+def _valid_batch_at(
     storage: Storage, name: str, position: int, location: FileLocation, expected: KnownFile
 ) -> Batch | None:
     """Return the batch at a position, if it is valid and can be somewhere after `location`."""
@@ -181,19 +181,19 @@ def _valid_at(
     if header is None or not HEADER_BYTES <= header.size <= storage.size(name) - position:
         return None
     is_plausible = 0 <= header.record_count <= header.next_offset - header.base_offset
-    if not is_plausible or not _is_later(header, location, expected):
+    if not is_plausible or not _is_plausible_later_batch(header, location, expected):
         return None
     return next(checked_batches(storage, name, position, header.size), None)
 
 
-def _is_continued(
+def _is_at_next_batch_or_end(
     storage: Storage, name: str, location: FileLocation, expected: KnownFile
 ) -> bool:
     """Return True if the file ends at `location`, or has the header of a batch that follows."""
     header = header_at(storage, name, location.position)
     if header is None:
         return location.position == storage.size(name)
-    return _follows(header, location, expected)
+    return _is_next_batch(header, location, expected)
 
 
 def _complete_last_batch(storage: Storage, name: str, location: FileLocation) -> Batch | None:
@@ -210,13 +210,15 @@ def _complete_last_batch(storage: Storage, name: str, location: FileLocation) ->
     return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
 
 
-def _follows(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
+def _is_next_batch(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
     first = batch.base_offset
     is_next = first == location.offset or first <= expected.gaps_below
-    return is_next and _is_later(batch, location, expected)
+    return is_next and _is_plausible_later_batch(batch, location, expected)
 
 
-def _is_later(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
+def _is_plausible_later_batch(
+    batch: Batch, location: FileLocation, expected: KnownFile
+) -> bool:
     return (
         location.offset <= batch.base_offset <= batch.last_offset
         and (expected.limit is None or batch.last_offset < expected.limit)

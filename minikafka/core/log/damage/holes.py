@@ -49,7 +49,7 @@ def hole_file(log_name: str, start: Offset, end: Offset) -> str:
 def read_holes(storage: Storage, log_name: str) -> tuple[Hole, ...]:
     """Return the holes of a log, in order. Files whose offsets overlap form one hole."""
     holes: list[Hole] = []
-    for start, end, name in _files(storage, log_name):
+    for start, end, name in _hole_files(storage, log_name):
         if holes and start < holes[-1].end:
             last = holes.pop()
             holes.append(Hole(last.start, max(last.end, end), (*last.files, name)))
@@ -60,7 +60,7 @@ def read_holes(storage: Storage, log_name: str) -> tuple[Hole, ...]:
 
 def clip_holes(storage: Storage, log_name: str, log_start: Offset, log_end: Offset) -> None:
     """Remove the offsets that have left the log from its holes."""
-    for start, end, name in _files(storage, log_name):
+    for start, end, name in _hole_files(storage, log_name):
         if min(end, log_end) <= max(start, log_start):
             storage.delete(name)
         elif end > log_end:
@@ -69,7 +69,7 @@ def clip_holes(storage: Storage, log_name: str, log_start: Offset, log_end: Offs
 
 def close_holes(storage: Storage, log_name: str, first: Offset, after: Offset) -> None:
     """Remove the offsets from `first`, the start of a hole, up to `after`: they have records."""
-    for start, end, name in _files(storage, log_name):
+    for start, end, name in _hole_files(storage, log_name):
         if first <= start < after < end:
             storage.rename(name, hole_file(log_name, after, end))
         elif first <= start < after:
@@ -99,7 +99,7 @@ def _empty_batch(start: Offset, end: Offset, epoch: LeaderEpoch) -> Batch:
     return batch
 
 
-def _files(storage: Storage, log_name: str) -> Iterator[tuple[Offset, Offset, str]]:
+def _hole_files(storage: Storage, log_name: str) -> Iterator[tuple[Offset, Offset, str]]:
     for name in storage.list(f"{log_name}/"):
         match = name.endswith(_SUFFIX) and re.search(r"/([0-9]{20})-([0-9]{20})\.\w+$", name)
         if match:

@@ -40,11 +40,13 @@ def set_damage_aside(
     """
     damaged_parts = list(find_damage(storage, name, first, expected))
     for damage in damaged_parts:
-        _keep(storage, name, damage)
+        _save_damaged_bytes(storage, name, damage)
     if damaged_parts:
         parts = [
             Splice(
-                damage.first.position, damage.after.position, _placeholders(damage, expected)
+                damage.first.position,
+                damage.after.position,
+                _placeholder_batches(damage, expected),
             )
             for damage in damaged_parts
         ]
@@ -76,7 +78,9 @@ def splice(storage: Storage, name: str, parts: Iterable[Splice], new_name: str =
     storage.rename(replacement, new_name or name)
 
 
-def keep_cut(storage: Storage, name: str, position: int, end: int, offset: Offset) -> str:
+def save_removed_bytes(
+    storage: Storage, name: str, position: int, end: int, offset: Offset
+) -> str:
     """Copy bytes that belong to no offset into a file beside the log; return its name.
 
     Args:
@@ -88,14 +92,14 @@ def keep_cut(storage: Storage, name: str, position: int, end: int, offset: Offse
     return kept
 
 
-def _keep(storage: Storage, name: str, damage: Damage) -> None:
+def _save_damaged_bytes(storage: Storage, name: str, damage: Damage) -> None:
     (position, start, _), (end_position, end, _) = damage
     log_name = name.rpartition("/")[0]
     if end - start > HOLE_OFFSETS_MAX:
         reason = f"ends at offset {start}, and the log continues at offset {end}"
         raise DamagedFile(name, reason, f"Move the files of other logs out of {log_name}.")
     if start == end:
-        kept = keep_cut(storage, name, position, end_position, start)
+        kept = save_removed_bytes(storage, name, position, end_position, start)
         logger.warning("%s has bytes of no batch at byte %d: moved to %s", name, position, kept)
         return
     kept = hole_file(log_name, start, end)
@@ -114,7 +118,7 @@ def _keep(storage: Storage, name: str, damage: Damage) -> None:
     )
 
 
-def _placeholders(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
+def _placeholder_batches(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
     """Return the batches for the offsets of a damaged part.
 
     Offsets of an unknown epoch get the epoch of the batch after them. A copy from that epoch is

@@ -33,12 +33,14 @@ def decode_offset_checkpoint(text: str, name: str) -> dict[TopicPartition, Offse
         UnreadableFile: a line is wrong or missing.
     """
     offsets: dict[TopicPartition, Offset] = {}
-    for number, fields in _entries(text, name):
+    for number, fields in _parse_entries(text, name):
         match fields:
             case topic, partition, offset if partition.isdecimal() and offset.isdecimal():
                 offsets[TopicPartition(topic, int(partition))] = int(offset)
             case _:
-                raise _wrong_line(name, number, fields, "a topic, a partition and an offset")
+                raise _malformed_line_error(
+                    name, number, fields, "a topic, a partition and an offset"
+                )
     return offsets
 
 
@@ -54,12 +56,12 @@ def decode_epoch_checkpoint(text: str, name: str) -> list[tuple[LeaderEpoch, Off
         UnreadableFile: a line is wrong or missing.
     """
     epochs: list[tuple[LeaderEpoch, Offset]] = []
-    for number, fields in _entries(text, name):
+    for number, fields in _parse_entries(text, name):
         match fields:
             case epoch, start_offset if epoch.isdecimal() and start_offset.isdecimal():
                 epochs.append((int(epoch), int(start_offset)))
             case _:
-                raise _wrong_line(name, number, fields, "an epoch and an offset")
+                raise _malformed_line_error(name, number, fields, "an epoch and an offset")
     return epochs
 
 
@@ -68,7 +70,7 @@ def _encode(entries: Iterable[str]) -> str:
     return "".join(f"{line}\n" for line in (_VERSION, len(lines), *lines))
 
 
-def _entries(text: str, name: str) -> list[tuple[int, list[str]]]:
+def _parse_entries(text: str, name: str) -> list[tuple[int, list[str]]]:
     """Return the number and the fields of each line with an entry."""
     lines = text.splitlines()
     if not lines:
@@ -87,6 +89,8 @@ def _entries(text: str, name: str) -> list[tuple[int, list[str]]]:
     ]
 
 
-def _wrong_line(name: str, number: int, fields: list[str], wanted: str) -> UnreadableFile:
+def _malformed_line_error(
+    name: str, number: int, fields: list[str], wanted: str
+) -> UnreadableFile:
     line = " ".join(fields)
     return UnreadableFile(name, f"is damaged: line {number} must have {wanted}, not {line!r}")

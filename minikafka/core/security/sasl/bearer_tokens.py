@@ -74,11 +74,11 @@ def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     Raises:
         TokenRejected: the token is malformed, signed, expired or incomplete.
     """
-    header, claims, _, signature = _parsed(token, dict)
+    header, claims, _, signature = _parse_token(token, dict)
     if header.get("alg") != "none" or signature:
         raise TokenRejected("Unsecured JWS must have 'none' for an algorithm")
-    user = BearerUser(_name(claims, rules), _expires_ms(claims, rules, wall_ms))
-    issued_ms = _time_ms(claims, "iat")
+    user = BearerUser(_principal_name(claims, rules), _expires_ms(claims, rules, wall_ms))
+    issued_ms = _time_claim_ms(claims, "iat")
     if issued_ms is not None and issued_ms > wall_ms + rules.skew_ms:
         raise TokenRejected("the token is not valid yet")
     if issued_ms is not None and user.expires_ms <= issued_ms:
@@ -86,7 +86,7 @@ def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     scope = claims.get(rules.scope_claim)
     if type(scope) in (int, float):
         raise TokenRejected(f"The '{rules.scope_claim}' claim was not of type List")
-    granted = [name.strip() for name in _listed(scope) if isinstance(name, str)]
+    granted = [name.strip() for name in _as_list(scope) if isinstance(name, str)]
     if any(name not in granted for name in rules.scope):
         raise TokenRejected("the scope is too small", f"[{', '.join(rules.scope)}]")
     return user
@@ -100,13 +100,13 @@ def check_signed(
     Raises:
         TokenRejected: the signature is wrong, or the token is malformed, expired or incomplete.
     """
-    header, claims, signed, signature = _parsed(token, _without_repeats)
+    header, claims, signed, signature = _parse_token(token, _reject_duplicate_keys)
     check_signature(header, signed, signature)
-    _check_parties(claims, rules)
+    _check_issuer_and_audience(claims, rules)
     # Signed tokens count whole seconds.
     expires_ms = _expires_ms(claims, rules, wall_ms) // 1000 * 1000
-    issued_ms = _time_ms(claims, "iat")
-    starts_ms = _time_ms(claims, "nbf")
+    issued_ms = _time_claim_ms(claims, "iat")
+    starts_ms = _time_claim_ms(claims, "nbf")
     if issued_ms is None or issued_ms < 0:
         raise TokenRejected("Required claim missing: iat")
     if expires_ms >= _SECONDS_MAX * 1000:
@@ -116,13 +116,13 @@ def check_signed(
     if expires_ms < max(issued_ms, starts_ms or 0) // 1000 * 1000:
         raise TokenRejected("the token expires before it is valid")
     scope = claims.get(rules.scope_claim)
-    items = _listed(scope) if isinstance(scope, str | list) else []
+    items = _as_list(scope) if isinstance(scope, str | list) else []
     if len({name.strip() for name in items if isinstance(name, str)} - {""}) < len(items):
         raise TokenRejected("the scope must have different texts that are not empty")
-    return BearerUser(_name(claims, rules).strip(), expires_ms)
+    return BearerUser(_principal_name(claims, rules).strip(), expires_ms)
 
 
-def decoded(text: str) -> bytes:
+def decode_base64url(text: str) -> bytes:
     """Return the data of Base64 for URLs, which has no padding.
 
     Raises:
@@ -131,7 +131,7 @@ def decoded(text: str) -> bytes:
     return urlsafe_b64decode(text + "=" * (-len(text) % 4))
 
 
-def _parsed(
+def _parse_token(
     token: str, to_object: Callable[[list[tuple[str, Any]]], dict[str, Any]]
 ) -> tuple[dict[str, Any], dict[str, Any], bytes, bytes]:
     """Return the header, the claims, the signed data and the signature."""
@@ -140,10 +140,12 @@ def _parsed(
         raise TokenRejected("a token must have three parts with dots between them")
     try:
         header, claims = (
-            json.loads(decoded(part).decode(), object_pairs_hook=to_object, parse_constant=int)
+            json.loads(
+                decode_base64url(part).decode(), object_pairs_hook=to_object, parse_constant=int
+            )
             for part in parts[:2]
         )
-        signature = decoded(parts[2])
+        signature = decode_base64url(parts[2])
     except (ValueError, RecursionError) as error:
         raise TokenRejected("malformed JSON or Base64") from error
     if not isinstance(header, dict) or not isinstance(claims, dict):
@@ -151,18 +153,18 @@ def _parsed(
     return header, claims, f"{parts[0]}.{parts[1]}".encode(), signature
 
 
-def _without_repeats(members: list[tuple[str, Any]]) -> dict[str, Any]:
+def _reject_duplicate_keys(members: list[tuple[str, Any]]) -> dict[str, Any]:
     by_name = dict(members)
     if len(by_name) < len(members):
         raise TokenRejected("a name occurs twice in the token")
     return by_name
 
 
-def _listed(value: object) -> list[Any]:
+def _as_list(value: object) -> list[Any]:
     return value if isinstance(value, list) else [] if value is None else [value]
 
 
-def _check_parties(claims: dict[str, Any], rules: TokenRules) -> None:
+def _check_issuer_and_audience(claims: dict[str, Any], rules: TokenRules) -> None:
     """Check the audience and the issuer."""
     for name in ("iss", "sub", "jti"):
         if not isinstance(claims.get(name), str | None):
@@ -171,13 +173,13 @@ def _check_parties(claims: dict[str, Any], rules: TokenRules) -> None:
         raise TokenRejected("the token is from another issuer")
     if rules.audience is None or (not rules.audience and claims.get("aud") is None):
         return
-    audience = _listed(claims.get("aud"))
+    audience = _as_list(claims.get("aud"))
     is_text = all(isinstance(recipient, str) for recipient in audience)
     if not is_text or not any(recipient in rules.audience for recipient in audience):
         raise TokenRejected("the token is for another audience")
 
 
-def _name(claims: dict[str, Any], rules: TokenRules) -> str:
+def _principal_name(claims: dict[str, Any], rules: TokenRules) -> str:
     user = claims.get(rules.user_claim)
     if not isinstance(user, str) or not user.strip():
         raise TokenRejected(f"No principal name in JWT claim: {rules.user_claim}")
@@ -186,7 +188,7 @@ def _name(claims: dict[str, Any], rules: TokenRules) -> str:
 
 
 def _expires_ms(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> int:
-    expires_ms = _time_ms(claims, "exp")
+    expires_ms = _time_claim_ms(claims, "exp")
     if expires_ms is None:
         raise TokenRejected("No expiration time in JWT")
     if wall_ms - rules.skew_ms >= expires_ms:
@@ -194,7 +196,7 @@ def _expires_ms(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> int:
     return expires_ms
 
 
-def _time_ms(claims: dict[str, Any], name: str) -> int | None:
+def _time_claim_ms(claims: dict[str, Any], name: str) -> int | None:
     value = claims.get(name)
     if value is None:
         return None

@@ -56,7 +56,7 @@ def scram_tokens(
     name = user.replace("=", "=3D").replace(",", "=2C")
     first = f"n={name},r={nonce}" + (",tokenauth=true" if by_token else "")
     challenge = (yield f"n,,{first}".encode()).decode("utf-8", "replace")
-    whole_nonce, salt, iterations = _challenge(challenge)
+    whole_nonce, salt, iterations = _parse_scram_challenge(challenge)
     if not whole_nonce.startswith(nonce) or iterations not in _ITERATIONS:
         raise BrokerWithoutPassword(f"the broker sent an invalid challenge: {challenge}")
     salted = hashlib.pbkdf2_hmac(function, password.encode(), salt, iterations)
@@ -72,7 +72,7 @@ def scram_tokens(
         raise BrokerWithoutPassword("the broker does not have the credential of this user")
 
 
-def _challenge(text: str) -> tuple[str, bytes, int]:
+def _parse_scram_challenge(text: str) -> tuple[str, bytes, int]:
     """Return nonce, salt and iterations."""
     fields = {part[:2]: part[2:] for part in text.split(",")}
     try:

@@ -105,7 +105,7 @@ class OauthExchange(SaslExchange):
         """Check the token. If it is rejected, the client first acknowledges the reason."""
         if token == _ACKNOWLEDGED and self._problem is not None:
             raise AuthenticationRefused(self._problem)
-        acts_as, bearer = _parsed(token.decode("utf-8", "replace"))
+        acts_as, bearer = _parse_oauth_message(token.decode("utf-8", "replace"))
         try:
             user = self._check(bearer, wall_ms)
         except TokenRejected as error:
@@ -123,7 +123,7 @@ class OauthExchange(SaslExchange):
         return b""
 
 
-def _parsed(text: str) -> tuple[str, str]:
+def _parse_oauth_message(text: str) -> tuple[str, str]:
     """Return the authorization id, which may be empty, and the token."""
     message = _FIRST.fullmatch(text)
     if message is None:

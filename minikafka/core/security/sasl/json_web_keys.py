@@ -18,7 +18,7 @@ from minikafka.core.security.sasl.bearer_tokens import (
     SignatureCheck,
     TokenRejected,
     UnknownKey,
-    decoded,
+    decode_base64url,
 )
 
 require_jwt()
@@ -54,7 +54,7 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
     except (ValueError, KeyError, TypeError, RecursionError) as error:
         form = 'it must be JSON like {"keys": [...]}'
         raise ConfigError(f"the JSON web key set is malformed: {form}") from error
-    keys = [(jwk, *loaded) for jwk in given if (loaded := _usable(jwk))]
+    keys = [(jwk, *loaded) for jwk in given if (loaded := _load_verification_key(jwk))]
     if not keys:
         raise ConfigError(
             "the JSON web key set has no public key for signatures: RSA, EC or OKP"
@@ -67,7 +67,7 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
         fitting = [
             (fields, key)
             for fields, key, algorithms in keys
-            if algorithm in algorithms and _is_named(fields, header)
+            if algorithm in algorithms and _key_matches_header(fields, header)
         ]
         if len(fitting) > 1:
             fitting = [
@@ -77,13 +77,13 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
             ]
         if not fitting:
             raise UnknownKey("the token is signed with an unknown key or algorithm")
-        if not _is_valid(fitting[0][1], str(algorithm), signed, signature):
+        if not _is_signature_valid(fitting[0][1], str(algorithm), signed, signature):
             raise TokenRejected("the signature of the token is wrong")
 
     return check
 
 
-def _is_named(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:
+def _key_matches_header(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:
     """Return True unless the header names another key. A key need not have a thumbprint."""
     return all(
         header.get(name) in (None, fields.get(name)) or (name != "kid" and name not in fields)
@@ -91,7 +91,7 @@ def _is_named(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:
     )
 
 
-def _is_valid(key: Any, algorithm: str, signed: bytes, signature: bytes) -> bool:
+def _is_signature_valid(key: Any, algorithm: str, signed: bytes, signature: bytes) -> bool:
     if algorithm.startswith("ES"):
         # jose4j accepts the two numbers without their leading zeros; PyJWT does not.
         size = (key.key_size + 7) // 8
@@ -100,7 +100,7 @@ def _is_valid(key: Any, algorithm: str, signed: bytes, signature: bytes) -> bool
     return jwt.get_algorithm_by_name(algorithm).verify(signed, key, signature)
 
 
-def _usable(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
+def _load_verification_key(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
     """Return a key for signatures and its algorithms; None for other keys (RFC 7517, 5)."""
     try:
         operations = fields.get("key_ops")
@@ -114,7 +114,7 @@ def _usable(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
             # jose4j accepts a coordinate with more or fewer leading zeros; PyJWT does not.
             size = (int(fields["crv"].removeprefix("P-")) + 7) // 8
             for name in ("x", "y"):
-                number = int.from_bytes(decoded(fields[name]))
+                number = int.from_bytes(decode_base64url(fields[name]))
                 public[name] = base64url_encode(number.to_bytes(size)).decode()
         key = jwt.PyJWK(public, algorithms[0]).key
     except (jwt.PyJWTError, ValueError, KeyError, TypeError, AttributeError, OverflowError):

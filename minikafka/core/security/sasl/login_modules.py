@@ -53,7 +53,7 @@ class LoginModule(Struct, frozen=True):
         }
 
     @property
-    def own_login(self) -> tuple[str, str] | None:
+    def username_and_password(self) -> tuple[str, str] | None:
         """The options `username` and `password`, with which the owner of the config logs in."""
         user = self.options.get("username")
         password = self.options.get("password")
@@ -63,7 +63,7 @@ class LoginModule(Struct, frozen=True):
     def text(self) -> str:
         """The value of `sasl.jaas.config`: one line, without placeholders of config providers."""
         options = "".join(
-            f" {name if re.fullmatch(_WORD, name) else _quoted(name)}={_quoted(value)}"
+            f" {name if re.fullmatch(_WORD, name) else _quote(name)}={_quote(value)}"
             for name, value in self.options.items()
         )
         return f"{self.name} required{options};"
@@ -87,7 +87,7 @@ def login_module(text: str, name: str = "sasl.jaas.config") -> LoginModule:
     {'user_app': 'a b', 'debug': 'true'}
     """
     reader = _Reader(text, name, is_file=False)
-    module = reader.module()
+    module = reader.read_module()
     if not reader.has_ended:
         raise reader.error("has text after the semicolon; it must have one login module only")
     return module
@@ -107,7 +107,7 @@ def jaas_sections(
     """
     reader = _Reader(text, name, is_file=True)
 
-    def filled(match: re.Match[str]) -> str:
+    def expand_property(match: re.Match[str]) -> str:
         if match[1] is None:
             return match[0]
         if match[1] not in properties:
@@ -117,19 +117,20 @@ def jaas_sections(
 
     sections: dict[str, list[LoginModule]] = {}
     while not reader.has_ended:
-        section = reader.text()
-        if section is None or not reader.takes("{"):
+        section = reader.read_word_or_quoted()
+        if section is None or not reader.skip_symbol("{"):
             raise reader.error("must have sections like KafkaServer { MODULE required ...; };")
         if section in sections:
             raise reader.error(f"has the section {section} twice; join the two")
         sections[section] = []
-        while not reader.takes("}"):
-            module = reader.module()
+        while not reader.skip_symbol("}"):
+            module = reader.read_module()
             options = {
-                key: _PROPERTY.sub(filled, value) for key, value in module.options.items()
+                key: _PROPERTY.sub(expand_property, value)
+                for key, value in module.options.items()
             }
             sections[section].append(LoginModule(module.name, options))
-        if not reader.takes(";"):
+        if not reader.skip_symbol(";"):
             raise reader.error(f"must have a semicolon after the }} of {section}")
     return sections
 
@@ -156,14 +157,14 @@ class _Reader:
             problem = "has a # outside of quotes; a comment begins with // or /*"
         return ConfigError(f"{location} {problem}")
 
-    def takes(self, sign: str) -> bool:
+    def skip_symbol(self, sign: str) -> bool:
         """Skip the sign and return True if it comes next."""
         is_next = self._text.startswith(sign, self._position)
         if is_next:
             self._move_to(self._position + 1)
         return is_next
 
-    def text(self) -> str | None:
+    def read_word_or_quoted(self) -> str | None:
         """Return the next word or quoted text; None if something else comes next."""
         word = self._word.match(self._text, self._position)
         if word is not None:
@@ -175,25 +176,29 @@ class _Reader:
         if quoted is None:
             raise self.error("has a quotation mark without an end in the same line")
         self._move_to(quoted.end())
-        return _ESCAPE.sub(_unescaped, quoted[2])
+        return _ESCAPE.sub(_unescape, quoted[2])
 
-    def module(self) -> LoginModule:
-        name = self.text()
-        flag = self.text()
+    def read_module(self) -> LoginModule:
+        name = self.read_word_or_quoted()
+        flag = self.read_word_or_quoted()
         if name is None or flag is None or flag.lower() not in _FLAGS:
             raise self.error("must look like MODULE required NAME=VALUE ... ;")
         options: dict[str, str] = {}
-        while not self.takes(";"):
+        while not self.skip_symbol(";"):
             if self.has_ended or self._text.startswith("}", self._position):
-                raise self._without_semicolon()
-            key = self.text()
-            value = self.text() if key is not None and self.takes("=") else None
+                raise self._missing_semicolon_error()
+            key = self.read_word_or_quoted()
+            value = (
+                self.read_word_or_quoted()
+                if key is not None and self.skip_symbol("=")
+                else None
+            )
             if key is None or value is None:
                 raise self.error(f"has an option that is not NAME=VALUE; {_IN_QUOTES}")
             options[key] = value
         return LoginModule(name, options)
 
-    def _without_semicolon(self) -> ConfigError:
+    def _missing_semicolon_error(self) -> ConfigError:
         if self._is_file:
             return self.error("must have a semicolon after the last option of a login module")
         if self._text.rstrip().endswith(";"):
@@ -209,13 +214,13 @@ class _Reader:
         self._position = between.end()
 
 
-def _unescaped(match: re.Match[str]) -> str:
+def _unescape(match: re.Match[str]) -> str:
     escape = match[1]
     return chr(int(escape, 8)) if escape[0] in "01234567" else _ESCAPED.get(escape, escape)
 
 
-def _quoted(text: str) -> str:
-    def escaped(match: re.Match[str]) -> str:
+def _quote(text: str) -> str:
+    def escape_char(match: re.Match[str]) -> str:
         return f"\\{match[0]}" if match[0] in '\\"' else f"\\{ord(match[0]):03o}"
 
-    return f'"{_TO_ESCAPE.sub(escaped, text)}"'
+    return f'"{_TO_ESCAPE.sub(escape_char, text)}"'

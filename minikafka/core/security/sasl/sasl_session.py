@@ -106,7 +106,9 @@ class SaslSession(Session):
         """Return True if the client did not authenticate again in time."""
         return self.is_complete and self._ends_ms is not None and now_ms > self._ends_ms
 
-    def admits(self, request: SaslRequest, now_ms: int, *, is_served: bool = True) -> bool:
+    def admit_request(
+        self, request: SaslRequest, now_ms: int, *, is_served: bool = True
+    ) -> bool:
         """Return True if the client can send this request now.
 
         Args:
@@ -114,7 +116,7 @@ class SaslSession(Session):
                 then asks again.
         """
         if self.is_complete:
-            if request is SaslRequest.HANDSHAKE and self._begins_again(now_ms):
+            if request is SaslRequest.HANDSHAKE and self._try_begin_reauthentication(now_ms):
                 return True
             return not self.has_expired(now_ms)
         if self._state is _State.AUTHENTICATING:
@@ -125,7 +127,7 @@ class SaslSession(Session):
             return True
         return request is SaslRequest.HANDSHAKE and self._state is not _State.FAILED
 
-    def _begins_again(self, now_ms: int) -> bool:
+    def _try_begin_reauthentication(self, now_ms: int) -> bool:
         """Begin to authenticate again, if the session can expire and it is not too soon."""
         if self._ends_ms is None:
             return False
@@ -136,7 +138,7 @@ class SaslSession(Session):
         self._state = _State.VERSIONS_KNOWN
         return True
 
-    def choose(self, mechanism: str, *, raw_tokens: bool) -> bool:
+    def select_mechanism(self, mechanism: str, *, raw_tokens: bool) -> bool:
         """Begin an exchange; return False if the mechanism is not enabled.
 
         Args:
@@ -172,7 +174,7 @@ class SaslSession(Session):
             response = exchange.step(token, wall_ms)
             if exchange.user is None:
                 return response, 0
-            self._check_user(Principal(exchange.user))
+            self._check_same_principal(Principal(exchange.user))
         except AuthenticationRefused:
             self._fail()
             raise
@@ -188,13 +190,13 @@ class SaslSession(Session):
         self._state = _State.COMPLETE
         self._exchange = None
         self.takes_raw_tokens = False
-        return response, self._lifetime_ms(exchange.expires_ms, now_ms, wall_ms)
+        return response, self._start_session_lifetime(exchange.expires_ms, now_ms, wall_ms)
 
     def _fail(self) -> None:
         self._state = _State.FAILED
         self._exchange = None
 
-    def _check_user(self, user: Principal) -> None:
+    def _check_same_principal(self, user: Principal) -> None:
         before = self.principal
         if self._again and user != before:
             raise AuthenticationRefused(
@@ -202,7 +204,7 @@ class SaslSession(Session):
                 f"{before.type}.{before.name}: {user.type}.{user.name}"
             )
 
-    def _lifetime_ms(self, expires_ms: int | None, now_ms: int, wall_ms: int) -> int:
+    def _start_session_lifetime(self, expires_ms: int | None, now_ms: int, wall_ms: int) -> int:
         limit_ms = self._service.session_ms_max(self._mechanism)
         limits = [limit_ms] if limit_ms > 0 else []
         if expires_ms is not None:

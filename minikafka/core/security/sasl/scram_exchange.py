@@ -77,9 +77,13 @@ class ScramExchange(SaslExchange):
     def step(self, token: bytes, wall_ms: int) -> bytes:
         """Handle the first or the final message of the client."""
         text = token.decode("utf-8", "replace")
-        return self._first(text) if self._account is None else self._final(text, self._account)
+        return (
+            self._handle_client_first(text)
+            if self._account is None
+            else self._handle_client_final(text, self._account)
+        )
 
-    def _first(self, text: str) -> bytes:
+    def _handle_client_first(self, text: str) -> bytes:
         message = _FIRST.fullmatch(text)
         if message is None:
             raise InvalidCredentials("Invalid SCRAM client first message format")
@@ -107,7 +111,7 @@ class ScramExchange(SaslExchange):
             return nonce == self._nonce
         return self._release < "3.7" or nonce.endswith(self._nonce)
 
-    def _final(self, text: str, account: ScramAccount) -> bytes:
+    def _handle_client_final(self, text: str, account: ScramAccount) -> bytes:
         message = _FINAL.fullmatch(text)
         if message is None:
             raise InvalidCredentials("Invalid SCRAM client final message format")

@@ -40,14 +40,14 @@ class CertificateAuthority:
         self._now = datetime.fromtimestamp(now_s, UTC)
         if stored is None:
             self._key = ec.generate_private_key(ec.SECP256R1())
-            self._certificate = self._own_certificate()
+            self._certificate = self._create_root_certificate()
             return
         key = load_pem_private_key(stored, None)
         assert isinstance(key, ec.EllipticCurvePrivateKey)
         self._key = key
         self._certificate = x509.load_pem_x509_certificate(stored)
 
-    def _own_certificate(self) -> x509.Certificate:
+    def _create_root_certificate(self) -> x509.Certificate:
         name = "minikafka test authority"
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
         usage = x509.KeyUsage(
@@ -62,7 +62,7 @@ class CertificateAuthority:
             decipher_only=False,
         )
         return (
-            self._builder(subject, subject, self._key.public_key(), 3650 * _DAY)
+            self._certificate_builder(subject, subject, self._key.public_key(), 3650 * _DAY)
             .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
             .add_extension(usage, critical=True)
             .sign(self._key, hashes.SHA256())
@@ -90,7 +90,7 @@ class CertificateAuthority:
         """
         key = ec.generate_private_key(ec.SECP256R1())
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
-        builder = self._builder(
+        builder = self._certificate_builder(
             subject, self._certificate.subject, key.public_key(), valid_for
         ).add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         alternatives = [_general_name(host) for host in dict.fromkeys(hosts)]
@@ -106,7 +106,7 @@ class CertificateAuthority:
         ).sign(self._key, hashes.SHA256())
         return _private_pem(key) + certificate.public_bytes(Encoding.PEM)
 
-    def _builder(
+    def _certificate_builder(
         self,
         subject: x509.Name,
         issuer: x509.Name,

@@ -51,14 +51,14 @@ class _Rule(Struct, frozen=True):
             return name
         if re.fullmatch(self.pattern, name) is None:
             return None
-        result = re.sub(self.pattern, self._expanded, name)
+        result = re.sub(self.pattern, self._expand_replacement, name)
         changes: dict[str, Callable[[str], str]] = {"L": str.lower, "U": str.upper}
         return changes.get(self.case, str)(result)
 
-    def _expanded(self, match: re.Match[str]) -> str:
+    def _expand_replacement(self, match: re.Match[str]) -> str:
         """Return the replacement with `$1` filled in; a group that does not exist is literal."""
 
-        def fill(reference: re.Match[str]) -> str:
+        def expand_reference(reference: re.Match[str]) -> str:
             if reference["literal"] is not None:
                 return reference["literal"]
             digits = reference["group"]
@@ -69,11 +69,11 @@ class _Rule(Struct, frozen=True):
                 return reference[0]
             return (match[int(digits)] or "") + rest
 
-        return _REFERENCE.sub(fill, self.replacement)
+        return _REFERENCE.sub(expand_reference, self.replacement)
 
 
 @lru_cache(maxsize=16)
-def _rules(text: str) -> tuple[_Rule, ...]:
+def _parse_rules(text: str) -> tuple[_Rule, ...]:
     rules = []
     for part in _SPLITTER.finditer(text.strip()):
         rule = part["rule"]
@@ -85,11 +85,11 @@ def _rules(text: str) -> tuple[_Rule, ...]:
         if match[1] is not None:
             rules.append(_Rule(None))
         elif match[2] is not None:
-            rules.append(_Rule(_pattern(match[2]), match[3], match[4]))
+            rules.append(_Rule(_translate_java_regex(match[2]), match[3], match[4]))
     return tuple(rules)
 
 
-def _pattern(text: str) -> str:
+def _translate_java_regex(text: str) -> str:
     """Return a regular expression of Java in the syntax of Python."""
     pattern = re.sub(r"(?<!\\)\(\?<(?=[A-Za-z])", "(?P<", text)
     try:
@@ -104,7 +104,7 @@ def _pattern(text: str) -> str:
 
 def check_rules(rules: str) -> None:
     """Raise ConfigError if the text of `ssl.principal.mapping.rules` is malformed."""
-    _rules(rules)
+    _parse_rules(rules)
 
 
 def mapped_name(name: str, rules: str) -> str:
@@ -122,7 +122,7 @@ def mapped_name(name: str, rules: str) -> str:
     >>> mapped_name("CN=alice,OU=dev", "DEFAULT")
     'CN=alice,OU=dev'
     """
-    for rule in _rules(rules):
+    for rule in _parse_rules(rules):
         user = rule.apply(name)
         if user is not None:
             return user
@@ -136,19 +136,19 @@ def distinguished_name(certificate: bytes) -> str:
 
     subject = x509.load_der_x509_certificate(certificate).subject
 
-    def text(attribute: x509.NameAttribute[str | bytes]) -> str:
+    def format_attribute(attribute: x509.NameAttribute[str | bytes]) -> str:
         if attribute.oid.dotted_string in _NAMED:
             return attribute.rfc4514_string()
         encoded = x509.Name([attribute]).public_bytes()
         for _ in range(3):  # a sequence of sets of sequences
-            encoded = _content(encoded)
-        value = encoded[_header(encoded)[1] :]  # after the object id
+            encoded = _der_content(encoded)
+        value = encoded[_der_content_bounds(encoded)[1] :]  # after the object id
         return f"{attribute.oid.dotted_string}=#{value.hex()}"
 
-    return ",".join("+".join(map(text, rdn)) for rdn in reversed(subject.rdns))
+    return ",".join("+".join(map(format_attribute, rdn)) for rdn in reversed(subject.rdns))
 
 
-def _header(encoded: bytes) -> tuple[int, int]:
+def _der_content_bounds(encoded: bytes) -> tuple[int, int]:
     """Return the start and the end position of the content of a DER value."""
     length = encoded[1]
     start = 2
@@ -158,6 +158,6 @@ def _header(encoded: bytes) -> tuple[int, int]:
     return start, start + length
 
 
-def _content(encoded: bytes) -> bytes:
-    start, end = _header(encoded)
+def _der_content(encoded: bytes) -> bytes:
+    start, end = _der_content_bounds(encoded)
     return encoded[start:end]

@@ -52,14 +52,14 @@ def pem_blocks(text: str, source: str) -> list[PemBlock]:
             )
         body = text[begin.end() : end.start()].strip("-")
         try:
-            blocks.append(PemBlock(label, _block(label, body)))
+            blocks.append(PemBlock(label, _format_block(label, body)))
         except ValueError as error:
             message = f"{source} has a {label} that is not Base64; copy all of it again"
             raise ConfigError(message) from error
     return blocks
 
 
-def _block(label: str, body: str) -> str:
+def _format_block(label: str, body: str) -> str:
     lines = [f"-----BEGIN {label}-----"]
     headers = _HEADERS.match(body)
     if headers is not None:

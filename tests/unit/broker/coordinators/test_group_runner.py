@@ -30,7 +30,9 @@ def commit(
 
 def committed(stub: BrokerStub) -> int | None:
     """Return what OffsetFetch would show."""
-    found = stub.groups.of("g").read(lambda groups: groups.committed("g")).get(("t", 0))
+    found = (
+        stub.groups.of("g").read(lambda groups: groups.committed_offsets_of("g")).get(("t", 0))
+    )
     return None if found is None else found.offset
 
 
@@ -90,7 +92,7 @@ async def test_stable_read_waits_for_unreplicated_commits() -> None:
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
     stable = stub.groups.of("g").read_stable(
-        lambda groups: groups.committed("g")["t", 0].offset
+        lambda groups: groups.committed_offsets_of("g")["t", 0].offset
     )
     assert (stable.done, committed(stub)) == (False, None)
     stub.followed(OFFSETS_TOPIC)

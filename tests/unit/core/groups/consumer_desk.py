@@ -43,7 +43,7 @@ class ConsumerDesk(Desk):
 
     def _begin(self) -> Any:
         coordinator = super()._begin()
-        coordinator.on_topics(self._topics(), ())
+        coordinator.update_topics(self._topics(), ())
         return coordinator
 
     def _topics(self) -> Topics:
@@ -58,7 +58,7 @@ class ConsumerDesk(Desk):
         changed = [name for name in names if self.counts.get(name) != counts.get(name)]
         self.counts = counts
         self.offset += 1
-        self.coordinator.on_topics(self._topics(), changed)
+        self.coordinator.update_topics(self._topics(), changed)
 
     def limits_consumer(self, **changes: Any) -> None:
         """Reload the coordinator with other `group.consumer.*` configs."""

@@ -145,7 +145,7 @@ class Desk:
         coordinator = GroupCoordinator(self.limits, Seeds(f"desk:{self._terms}"))
         coordinator.replay(self.log)
         coordinator.commit(self.log)
-        coordinator.loaded(self.now)
+        coordinator.on_loaded(self.now)
         return coordinator
 
     def fail_over(self) -> None:
@@ -337,7 +337,7 @@ class Desk:
 
     def committed(self, topic: str = "t", group_id: str = "g") -> int | None:
         """Return what OffsetFetch would show of partition 0."""
-        value = self.coordinator.committed(group_id).get((topic, 0))
+        value = self.coordinator.committed_offsets_of(group_id).get((topic, 0))
         return None if value is None else value.offset
 
     # whole stories

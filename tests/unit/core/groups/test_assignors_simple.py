@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.assignable_topics import Partitions
-from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_simply
+from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_share_partitions
 
 T, U = UUID(int=1), UUID(int=2)
 
@@ -25,7 +25,7 @@ def assign(
     }
     assignable = {topic: tuple(range(count)) for topic, count in counts.items() if count}
     same = len(set(wanted.values())) <= 1
-    return assign_simply(GroupSpec(members, {}, same), assignable)
+    return assign_share_partitions(GroupSpec(members, {}, same), assignable)
 
 
 def test_single_member_gets_all_partitions() -> None:

@@ -17,7 +17,7 @@ def test_commit_stores_offset_leader_epoch_metadata_and_timestamp() -> None:
     desk = Desk()
     [member] = desk.stable(None)
     assert desk.commit(42, member, metadata="note") == ErrorCode.NONE
-    value = desk.coordinator.committed("g")[TopicPartition("t", 0)]
+    value = desk.coordinator.committed_offsets_of("g")[TopicPartition("t", 0)]
     assert (value.offset, value.leader_epoch, value.metadata) == (42, 3, "note")
     assert value.commit_timestamp_ms == EPOCH_MS + desk.now_ms
 
@@ -132,7 +132,7 @@ def test_oversized_offset_metadata_fails_only_its_partition() -> None:
         ErrorCode.OFFSET_METADATA_TOO_LARGE,
         ErrorCode.NONE,
     ]
-    assert list(desk.coordinator.committed("g")) == [TopicPartition("t", 1)]
+    assert list(desk.coordinator.committed_offsets_of("g")) == [TopicPartition("t", 1)]
 
 
 # --- deletion ------------------------------------------------------------------------------

@@ -75,7 +75,7 @@ def _delete_offsets(desk: Desk) -> None:
 
 
 def _delete_topic(desk: Desk) -> None:
-    desk.carry_out(desk.coordinator.topics_removed(["t"]))
+    desk.carry_out(desk.coordinator.on_topics_removed(["t"]))
 
 
 def _delete_group(desk: Desk) -> None:
@@ -93,7 +93,7 @@ def test_offsets_of_open_transactions_are_deleted_too(
         desk.commit(5)
     assert desk.commit(9, producer_id=7) is ErrorCode.NONE
     delete(desk)
-    assert not desk.coordinator.unstable("g")
+    assert not desk.coordinator.unstable_partitions("g")
     desk.end_transaction(7)
     assert desk.committed() is None
     desk.fail_over()
@@ -144,7 +144,7 @@ def test_a_partition_is_unstable_until_the_marker() -> None:
     table = OffsetTable()
     table.replay(pending(7, 5))
     table.replay(commit(9))
-    assert list(table.unstable("g")) == [T0]
-    assert list(table.unstable("h")) == []
+    assert list(table.unstable_partitions("g")) == [T0]
+    assert list(table.unstable_partitions("h")) == []
     table.replay(TransactionEnded(7, False))
-    assert list(table.unstable("g")) == []
+    assert list(table.unstable_partitions("g")) == []

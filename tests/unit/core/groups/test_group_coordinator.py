@@ -63,7 +63,7 @@ def test_topic_deletion_removes_its_offsets_from_every_group() -> None:
     desk.commit(5)
     desk.commit(6, topic="u")
     desk.commit(7, group_id="h")
-    desk.carry_out(desk.coordinator.topics_removed(["t"]))
+    desk.carry_out(desk.coordinator.on_topics_removed(["t"]))
     assert (desk.committed(), desk.committed("u"), desk.committed(group_id="h")) == (
         None,
         6,
@@ -83,7 +83,7 @@ def test_topic_deletion_keeps_the_offsets_of_a_recreated_topic() -> None:
         offset = OffsetToCommit("t", 0, 5, topic_id=topic_id)
         command = CommitOffsets(group_id, -1, "", None, (offset,), producer=producer)
         desk.carry_out(desk.coordinator.commit_offsets(command, desk.now))
-    desk.carry_out(desk.coordinator.topics_removed(["t"], [old]))
+    desk.carry_out(desk.coordinator.on_topics_removed(["t"], [old]))
     desk.end_transaction(7)
     assert [desk.committed(group_id=each) for each in "ghi"] == [None, 5, None]
 

@@ -163,7 +163,7 @@ def test_group_is_not_downgraded_if_the_policy_forbids_it() -> None:
     assert classic.beat() == ErrorCode.NONE
     classic.join()
     assert classic.has == {"t": (0, 1, 2, 3)}
-    assert desk.consumers().classic_count == 1
+    assert desk.consumers().classic_member_count == 1
 
 
 def test_group_larger_than_group_max_size_is_not_downgraded() -> None:

@@ -17,19 +17,19 @@ def test_nested_repetitions_take_no_exponential_time(
     """A text of 249 characters, the longest a name of a topic can be, is read once."""
     program = compile_regex(regex)
     turns = 0
-    original = Program._reached
+    original = Program._epsilon_closure
 
     def counted(self: Program, begin: list[int], text: str, position: int) -> list[int]:
         nonlocal turns
         turns += 1
         return original(self, begin, text, position)
 
-    monkeypatch.setattr(re2.Program, "_reached", counted)
+    monkeypatch.setattr(re2.Program, "_epsilon_closure", counted)
     assert not program.matches("a" * 249)
     assert turns <= 250
 
 
 def test_matcher_visits_each_state_once_per_position() -> None:
     program = compile_regex("(a|a|a|a)*")
-    assert len(program._reached([program._start], "", 0)) == 5
+    assert len(program._epsilon_closure([program._start], "", 0)) == 5
     assert program.matches("a" * 1000)

@@ -48,11 +48,11 @@ def _forget_producer(log: PartitionLog) -> None:
 
 
 def _invent_producer(log: PartitionLog) -> None:
-    log.producers.take(producer_batch(0, producer_id=2, offset=3))
+    log.producers.apply_batch(producer_batch(0, producer_id=2, offset=3))
 
 
 def _take_twice(log: PartitionLog) -> None:
-    log.producers.take(producer_batch(1, offset=log.log_end_offset))
+    log.producers.apply_batch(producer_batch(1, offset=log.log_end_offset))
 
 
 def _start_before_files(log: PartitionLog) -> None:

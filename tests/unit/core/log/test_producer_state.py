@@ -56,7 +56,7 @@ def test_batches_cannot_overtake_the_first_one_awaiting_verification(
     for offset, batch in enumerate(batches):
         assert states.validate(batch, CLIENT) is None
         batch.base_offset, batch.last_offset = offset, offset
-        states.take(batch)
+        states.apply_batch(batch)
     assert not states.verifications
 
 
@@ -77,10 +77,10 @@ def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
     states = ProducerStates([producer_batch(0, transactional=True)])
     first = producer_batch(0, epoch=1, transactional=True)
     states.begin_verification(first, 5, has_own_epochs=True)
-    states.take(marker(1, epoch=1))
+    states.apply_batch(marker(1, epoch=1))
     assert refusal(states, producer_batch(1, epoch=1)) is not None
     assert list(states.verifications) == [1]
-    states.take(marker(2, epoch=2))
+    states.apply_batch(marker(2, epoch=2))
     assert not states.verifications
 
 
@@ -186,9 +186,9 @@ def test_follower_accepts_sequence_gaps() -> None:
 def test_a_transaction_is_open_from_its_first_batch_to_its_marker() -> None:
     """The marker closes it and leaves the sequences as they are."""
     states = ProducerStates([producer_batch(0, transactional=True, offset=5)])
-    states.take(producer_batch(1, transactional=True, offset=6))
+    states.apply_batch(producer_batch(1, transactional=True, offset=6))
     assert states.entries[1].transaction_start == 5
-    states.take(marker(7, coordinator=3))
+    states.apply_batch(marker(7, coordinator=3))
     entry = states.entries[1]
     assert (entry.transaction_start, entry.coordinator_epoch) == (None, 3)
     assert (entry.last_sequence, entry.last_timestamp_ms) == (1, 9_000)
@@ -214,7 +214,7 @@ def test_marker_with_an_old_coordinator_or_producer_epoch_is_rejected() -> None:
     assert states.validate(marker(2, coordinator=4), COORDINATOR) is None
     stale = refusal(states, marker(2, coordinator=3), COORDINATOR)
     assert stale == ErrorCode.TRANSACTION_COORDINATOR_FENCED
-    states.take(marker(2, coordinator=4, epoch=1))
+    states.apply_batch(marker(2, coordinator=4, epoch=1))
     older = refusal(states, marker(3, coordinator=4), COORDINATOR)
     assert older == ErrorCode.INVALID_PRODUCER_EPOCH
 

@@ -120,7 +120,7 @@ def test_log_is_the_same_after_each_crash(seed: int) -> None:
         if draws.random() < 0.3 and not has_transactions:
             log.advance_log_start(draws.randint(log.log_start_offset, log.high_watermark))
         if draws.random() < 0.3:
-            log.save_point()
+            log.save_recovery_point()
         before = _state(log)
         log = _open(storage)
         assert _state(log) == before
@@ -136,7 +136,7 @@ def test_startup_scans_only_from_the_recovery_point() -> None:
     storage.read_bytes = 0
     log = _open(storage, 300_000)
     assert storage.read_bytes < 600_000
-    log.save_point()
+    log.save_recovery_point()
     storage.read_bytes = 0
     _open(storage, 300_000)
     assert storage.read_bytes < 100_000
@@ -149,7 +149,7 @@ def test_damaged_snapshots_and_indexes_are_rebuilt() -> None:
     for _ in range(200):
         writer.step()
     log.advance_high_watermark(log.log_end_offset)
-    log.save_point()
+    log.save_recovery_point()
     before = _state(log)
     for suffix in (".snapshot", ".index", ".timeindex"):
         for name in storage.list("orders-0/"):
@@ -160,7 +160,7 @@ def test_damaged_snapshots_and_indexes_are_rebuilt() -> None:
                 storage.append(name, data)
         log = _open(storage)
         assert _state(log) == before
-        log.save_point()
+        log.save_recovery_point()
 
 
 def test_epoch_checkpoint_of_release_0_1_0_is_not_used_as_a_recovery_point() -> None:

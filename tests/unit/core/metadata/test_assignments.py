@@ -7,10 +7,10 @@ import pytest
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.assignments import (
     Assignment,
+    begin_reassignment,
     check_replicas,
     maybe_complete_reassignment,
-    reassigned,
-    reverted,
+    revert_reassignment,
 )
 from minikafka.core.metadata.image_parts import PartitionImage
 from tests.unit.core.metadata.clusters import Cluster
@@ -38,24 +38,26 @@ def test_reassignment_lists_target_replicas_before_removing_replicas(
     replicas: tuple[int, ...], target: tuple[int, ...], want: Assignment
 ) -> None:
     """The first target replica becomes the preferred leader (KIP-455)."""
-    assert reassigned(_partition(replicas, replicas), target) == want
+    assert begin_reassignment(_partition(replicas, replicas), target) == want
 
 
 def test_second_reassignment_removes_replicas_added_by_the_first() -> None:
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
-    assert reassigned(moving, (1, 2, 5)) == Assignment((1, 2, 5, 3, 4), (5,), (3, 4))
+    assert begin_reassignment(moving, (1, 2, 5)) == Assignment((1, 2, 5, 3, 4), (5,), (3, 4))
 
 
 def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> None:
     """Kafka 4.4 does the same, even when all replicas are in sync."""
     moving = _partition((1, 2, 3), (1, 3), adding=(2, 3))
-    target, _ = maybe_complete_reassignment(moving, reassigned(moving, (1, 3)), (1, 2, 3))
+    target, _ = maybe_complete_reassignment(
+        moving, begin_reassignment(moving, (1, 3)), (1, 2, 3)
+    )
     assert Assignment.of(target) == Assignment((1, 3, 2), (2, 3), (2,))
 
 
 def test_repeating_a_reassignment_changes_nothing() -> None:
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
-    assert reassigned(moving, (1, 2, 4)) == Assignment.of(moving)
+    assert begin_reassignment(moving, (1, 2, 4)) == Assignment.of(moving)
 
 
 @pytest.mark.parametrize(
@@ -99,12 +101,12 @@ def test_isr_change_without_a_reassignment_keeps_the_replicas() -> None:
 
 def test_cancelled_reassignment_restores_the_original_replicas() -> None:
     moving = _partition((1, 4, 2, 3), (1, 2, 4), adding=(4,), removing=(2, 3))
-    assert reverted(moving) == (Assignment((1, 2, 3)), (1, 2), False)
+    assert revert_reassignment(moving) == (Assignment((1, 2, 3)), (1, 2), False)
 
 
 def test_cancellation_is_unclean_if_only_adding_replicas_are_in_sync() -> None:
     moving = _partition((4, 1, 2), (4,), adding=(4,), removing=(1, 2))
-    assert reverted(moving) == (Assignment((1, 2)), (1,), True)
+    assert revert_reassignment(moving) == (Assignment((1, 2)), (1,), True)
 
 
 @pytest.mark.parametrize("replicas", [(), (1, 1), (1, 9), (-1,)])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.metadata.broker_configs import change_list, check_broker_change
+from minikafka.core.metadata.broker_configs import apply_list_operation, check_broker_change
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,
@@ -79,5 +79,5 @@ def test_thread_count_limit_is_relative_to_the_current_value() -> None:
 
 
 def test_list_append_skips_duplicates_and_subtract_removes_items() -> None:
-    assert change_list("a,b", ConfigOp("x", OpType.APPEND, "b,c")) == "a,b,c"
-    assert change_list("a,b", ConfigOp("x", OpType.SUBTRACT, "a,c")) == "b"
+    assert apply_list_operation("a,b", ConfigOp("x", OpType.APPEND, "b,c")) == "a,b,c"
+    assert apply_list_operation("a,b", ConfigOp("x", OpType.SUBTRACT, "a,c")) == "b"

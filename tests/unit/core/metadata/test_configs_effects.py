@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER
-from minikafka.core.metadata.configs import config_effects
+from minikafka.core.metadata.configs import partition_changes_for_configs
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,
@@ -82,4 +82,4 @@ def test_allowing_unclean_elections_elects_at_once(resource: tuple[int, str]) ->
 def test_unrelated_config_change_does_not_affect_partitions() -> None:
     cluster = shrunk()
     record = ConfigChanged(*TOPIC, "retention.ms", "1")
-    assert config_effects(cluster.image, [record]) == []
+    assert partition_changes_for_configs(cluster.image, [record]) == []

@@ -154,13 +154,13 @@ def test_periodic_elections_skip_partitions_without_an_eligible_new_leader() -> 
 def test_timer_holds_elections_once_in_each_period() -> None:
     image = moved().image
     timer = ElectionTimer(100, preferred_elections)
-    held = [len(timer.elections(image, now_ms)) for now_ms in (0, 99, 100, 150, 200)]
+    held = [len(timer.run_if_due(image, now_ms)) for now_ms in (0, 99, 100, 150, 200)]
     assert held == [0, 0, 1, 0, 1]
 
 
 def test_election_timer_fires_again_immediately_after_a_full_batch() -> None:
     image = moved(partitions=elections.ELECTIONS_MAX + 1).image
     timer = ElectionTimer(100, preferred_elections)
-    timer.elections(image, 0)
-    assert len(timer.elections(image, 100)) == elections.ELECTIONS_MAX
+    timer.run_if_due(image, 0)
+    assert len(timer.run_if_due(image, 100)) == elections.ELECTIONS_MAX
     assert timer.due_ms == 100

@@ -11,11 +11,11 @@ from minikafka.core.metadata.controller_commands import NewTopic
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.leadership import (
     change_partition,
-    created_partition,
     elect,
     eligible_leader_replicas,
     is_unclean,
     last_known_leader,
+    new_partition_record,
 )
 from minikafka.core.metadata.metadata_records import PartitionChanged
 from tests.unit.core.metadata.clusters import Cluster
@@ -230,10 +230,10 @@ def test_end_of_leader_recovery_is_recorded_without_a_leader_epoch_bump() -> Non
 
 def test_new_partition_starts_with_its_live_replicas_in_sync() -> None:
     """The first live replica leads; with none there is no partition."""
-    record = created_partition(_ID, 4, (3, 1, 2), (1, 2).__contains__)
+    record = new_partition_record(_ID, 4, (3, 1, 2), (1, 2).__contains__)
     assert record is not None
     assert (record.isr, record.leader, record.leader_epoch) == ((1, 2), 1, 0)
-    assert created_partition(_ID, 4, (3, 1, 2), ().__contains__) is None
+    assert new_partition_record(_ID, 4, (3, 1, 2), ().__contains__) is None
 
 
 def test_only_an_elr_member_is_elected_after_all_brokers_were_fenced() -> None:

@@ -23,7 +23,7 @@ from minikafka.core.metadata.metadata_records import (
     decode_record,
     encode_record,
 )
-from minikafka.core.metadata.snapshot import difference, image_records
+from minikafka.core.metadata.snapshot import delta_between, image_records
 from tests.unit.core.metadata.clusters import Cluster
 
 
@@ -94,7 +94,7 @@ def test_image_difference_lists_created_removed_and_changed_entities() -> None:
     cluster.records += records
     cluster.controller.replay(records, len(cluster.records))
     after = cluster.image
-    assert difference(before, after) == MetadataDelta(
+    assert delta_between(before, after) == MetadataDelta(
         topics_created=("more",),
         topics_removed=(("events", before.topics["events"].topic_id),),
         partitions_changed=(TopicPartition("more", 0),),
@@ -105,9 +105,9 @@ def test_image_difference_lists_created_removed_and_changed_entities() -> None:
 
 def test_same_images_have_no_difference() -> None:
     image = busy().image
-    assert difference(image, image).empty
+    assert delta_between(image, image).empty
     other = replace(image, topics=dict(image.topics), brokers=dict(image.brokers))
-    assert difference(image, other).empty
+    assert delta_between(image, other).empty
 
 
 def test_difference_lists_a_recreated_topic_as_removed_and_created() -> None:
@@ -118,7 +118,7 @@ def test_difference_lists_a_recreated_topic_as_removed_and_created() -> None:
     cluster.records.append(TopicRemoved(topic_id))
     cluster.controller.replay((TopicRemoved(topic_id),), len(cluster.records))
     cluster.create(NewTopic("orders", 1, 1))
-    found = difference(before.image, cluster.image)
+    found = delta_between(before.image, cluster.image)
     assert found.topics_created == ("orders",)
     assert found.topics_removed == (("orders", topic_id),)
     assert found.partitions_changed == (TopicPartition("orders", 0),)

@@ -13,7 +13,7 @@ from minikafka.core.quorum.control import (
     control_types,
     kraft_version_record,
     leader_change_record,
-    snapshot_mark,
+    snapshot_header_or_footer,
     voter_sets,
     voters_record,
 )
@@ -48,8 +48,12 @@ def test_voters_record_encoding_matches_kafka() -> None:
     ("record", "key", "value"),
     [
         (kraft_version_record(1, 5), "00000005", "0000 0001 00"),
-        (snapshot_mark(ControlType.SNAPSHOT_HEADER, 7), "00000003", "0000 0000000000000007 00"),
-        (snapshot_mark(ControlType.SNAPSHOT_FOOTER, 7), "00000004", "0000 00"),
+        (
+            snapshot_header_or_footer(ControlType.SNAPSHOT_HEADER, 7),
+            "00000003",
+            "0000 0000000000000007 00",
+        ),
+        (snapshot_header_or_footer(ControlType.SNAPSHOT_FOOTER, 7), "00000004", "0000 00"),
     ],
 )
 def test_kraft_version_and_snapshot_control_records_match_kafka(

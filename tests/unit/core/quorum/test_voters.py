@@ -37,7 +37,7 @@ def voters(*ids: int) -> VoterSet:
 def test_voter_is_identified_by_node_id_and_directory_id(
     voter: Voter, directory_id: uuid.UUID, holds: bool
 ) -> None:
-    assert VoterSet([voter]).holds(1, directory_id) is holds
+    assert VoterSet([voter]).has_voter(1, directory_id) is holds
 
 
 def test_latest_voter_set_applies_until_its_record_is_truncated() -> None:
@@ -46,8 +46,8 @@ def test_latest_voter_set_applies_until_its_record_is_truncated() -> None:
     history.add(5, voters(1, 2))
     history.add(9, voters(1, 2, 4))
     assert history.latest == voters(1, 2, 4)
-    assert history.below(9) == voters(1, 2)
-    assert history.below(5) == voters(1, 2, 3)
+    assert history.voters_before(9) == voters(1, 2)
+    assert history.voters_before(5) == voters(1, 2, 3)
     history.truncate(9)
     assert (history.latest, history.latest_offset) == (voters(1, 2), 5)
     history.truncate(0)
@@ -66,7 +66,7 @@ def test_voter_history_trimming_keeps_the_set_at_the_log_start() -> None:
     for offset, ids in ((3, (1, 2)), (6, (1, 2, 3)), (9, (1, 2, 3, 4))):
         history.add(offset, voters(*ids))
     history.forget_below(8)
-    assert history.below(8) == voters(1, 2, 3)
+    assert history.voters_before(8) == voters(1, 2, 3)
     assert history.latest == voters(1, 2, 3, 4)
 
 

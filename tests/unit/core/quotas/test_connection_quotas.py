@@ -33,16 +33,16 @@ class Quotas(ConnectionQuotas):
     ) -> list[ConnectionVerdict]:
         """Return what happens to new connections at once."""
         for number in range(first, first + count):
-            self.arrive(number, "PLAINTEXT", address)
-        return self.admissions(now_ms)[0]
+            self.queue_connection(number, "PLAINTEXT", address)
+        return self.admit_waiting(now_ms)[0]
 
 
 def test_connection_over_max_connections_waits_for_a_free_slot() -> None:
     quotas = Quotas(count_max=2)
     assert [each.number for each in quotas.connect(3)] == [0, 1]
-    assert quotas.admissions(5) == ([], 1_005)
-    quotas.leave(0)
-    assert quotas.admissions(6) == ([ConnectionVerdict(2, admitted=True)], None)
+    assert quotas.admit_waiting(5) == ([], 1_005)
+    quotas.remove_connection(0)
+    assert quotas.admit_waiting(6) == ([ConnectionVerdict(2, admitted=True)], None)
 
 
 def test_connection_over_the_per_ip_limit_is_rejected() -> None:
@@ -56,9 +56,9 @@ def test_connections_over_the_creation_rate_are_delayed() -> None:
     """max.connection.creation.rate allows ten seconds at once, and then delays each connection."""
     quotas = Quotas(rate_max=2)
     assert len(quotas.connect(22)) == 20
-    decided, next_ms = quotas.admissions(0)
+    decided, next_ms = quotas.admit_waiting(0)
     assert (decided, next_ms) == ([], 500)
-    assert [each.number for each in quotas.admissions(500)[0]] == [20]
+    assert [each.number for each in quotas.admit_waiting(500)[0]] == [20]
 
 
 def test_connection_over_the_ip_rate_is_closed_after_the_throttle_time() -> None:
@@ -72,6 +72,6 @@ def test_connection_over_the_ip_rate_is_closed_after_the_throttle_time() -> None
 def test_closed_waiting_connection_leaves_the_queue() -> None:
     quotas = Quotas(count_max=1)
     quotas.connect(3)
-    quotas.leave(1)
-    quotas.leave(0)
-    assert quotas.admissions(1)[0] == [ConnectionVerdict(2, admitted=True)]
+    quotas.remove_connection(1)
+    quotas.remove_connection(0)
+    assert quotas.admit_waiting(1)[0] == [ConnectionVerdict(2, admitted=True)]

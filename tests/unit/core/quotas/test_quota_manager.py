@@ -22,8 +22,8 @@ def test_produce_quota_throttles_neither_fetches_nor_other_users() -> None:
     manager = make(producer_byte_rate=1_000.0)
     assert manager.produced.record("ann", "a", 12_000, 0) == 2_000
     assert manager.fetched.record("ann", "a", 12_000, 0) == 0
-    assert manager.limits("ann", "a")
-    assert not manager.limits("bob", "a")
+    assert manager.has_limit("ann", "a")
+    assert not manager.has_limit("bob", "a")
 
 
 def test_changed_quota_applies_to_usage_already_recorded() -> None:

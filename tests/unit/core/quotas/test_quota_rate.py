@@ -16,13 +16,13 @@ def test_first_value_is_averaged_over_ten_samples() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(10_000, now_ms=5_000)
     assert rate.rate(5_000) == LIMIT
-    assert rate.excess_ms(LIMIT, 5_000) == 0
+    assert rate.throttle_time_ms(LIMIT, 5_000) == 0
 
 
 def test_throttle_time_is_the_excess_divided_by_the_quota() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(13_000, now_ms=0)
-    assert rate.excess_ms(LIMIT, 0) == 3_000
+    assert rate.throttle_time_ms(LIMIT, 0) == 3_000
 
 
 def test_negative_value_cancels_recorded_usage() -> None:
@@ -58,15 +58,15 @@ def test_client_that_waits_stays_within_its_quota(arrivals: list[tuple[int, int]
         assert ahead <= LIMIT * WINDOW.burst_s
         rate.record(size, now_ms)
         ahead += size
-        free_ms = now_ms + rate.excess_ms(LIMIT, now_ms)
+        free_ms = now_ms + rate.throttle_time_ms(LIMIT, now_ms)
 
 
 def test_token_bucket_goes_negative_and_refills_at_the_quota_rate() -> None:
     bucket = TokenBucket(WINDOW)
     bucket.take(15, limit=1.0, now_ms=0)
     assert bucket.tokens(1.0, 0) == -4
-    assert bucket.missing_ms(1.0, 1_000) == 3_000
-    assert bucket.missing_ms(1.0, 4_000) == 0
+    assert bucket.throttle_time_ms(1.0, 1_000) == 3_000
+    assert bucket.throttle_time_ms(1.0, 4_000) == 0
 
 
 def test_token_bucket_is_capped_at_one_window() -> None:

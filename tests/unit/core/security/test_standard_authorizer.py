@@ -68,7 +68,7 @@ def test_allows_any_needs_an_allowed_topic_that_is_not_denied(
     acls: list[Acl], expected: bool
 ) -> None:
     """Idempotent producers need it (KIP-679)."""
-    index = AclIndex().changed(dict.fromkeys(acls, True))
+    index = AclIndex().with_changes(dict.fromkeys(acls, True))
     authorizer = configured_authorizer(CONFIG, lambda: index)
     assert authorizer is not None
     kind = ResourceType.TOPIC
@@ -77,7 +77,7 @@ def test_allows_any_needs_an_allowed_topic_that_is_not_denied(
 
 def test_lookup_does_not_walk_over_all_acls() -> None:
     """The ACLs of a resource are found by its name."""
-    index = AclIndex().changed(
+    index = AclIndex().with_changes(
         {acl(f"topic-{n}", PatternType(3 + n % 2), Permission.ALLOW): True for n in range(1000)}
     )
     found = index.of_resource(ResourceType.TOPIC, "topic-77")
@@ -89,7 +89,7 @@ def test_lookup_does_not_walk_over_all_acls() -> None:
 
 def test_acl_index_equality_ignores_the_order_of_changes() -> None:
     first, second = (acl(name, PatternType.LITERAL, Permission.ALLOW) for name in "ab")
-    both = AclIndex().changed({first: True, second: True})
-    assert both == AclIndex().changed({second: True}).changed({first: True})
-    assert list(both.changed({first: False})) == [second]
-    assert both.changed({first: False, second: False}) == AclIndex()
+    both = AclIndex().with_changes({first: True, second: True})
+    assert both == AclIndex().with_changes({second: True}).with_changes({first: True})
+    assert list(both.with_changes({first: False})) == [second]
+    assert both.with_changes({first: False, second: False}) == AclIndex()

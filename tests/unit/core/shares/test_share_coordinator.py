@@ -35,7 +35,7 @@ class Desk:
         machine = ShareCoordinator(
             updates, lambda topic_id, partition: (topic_id, partition) == (TOPIC, 0)
         )
-        machine.loaded(NOW)
+        machine.on_loaded(NOW)
         return machine
 
     def do(self, decision: Decision[object]) -> object:
@@ -154,7 +154,7 @@ def test_share_state_is_removed_by_delete_request_or_topic_deletion() -> None:
     desk.do(desk.machine.delete(KEY))
     assert desk.do(desk.machine.summary(KEY)) is None
     desk.begin()
-    desk.do(desk.machine.topics_removed([TOPIC]))
+    desk.do(desk.machine.on_topics_removed([TOPIC]))
     assert desk.load().summary(KEY).result is None
 
 

@@ -50,7 +50,7 @@ def acquire(
 def say(share: SharePartition, member: str, first: int, last: int, *types: int) -> None:
     """Acknowledge records and complete the state write."""
     transition = share.acknowledge(member, [AcknowledgementBatch(first, last, types)])
-    share.settle(transition, ok=True)
+    share.complete_transition(transition, ok=True)
     share.check_invariants()
 
 
@@ -157,7 +157,7 @@ def test_lock_expiry_at_the_delivery_limit_archives_the_record() -> None:
         acquire(share, "a", (0, 0), now_ms=round_ * LOCK_MS)
         batches = share.expire((round_ + 1) * LOCK_MS)
     assert batches == [StateBatch(0, 0, 4, 3)]
-    share.move_start()
+    share.advance_start_offset()
     assert share.start_offset == 1
 
 
@@ -168,7 +168,7 @@ def test_the_records_of_a_session_that_ended_are_delivered_again() -> None:
     say(share, "a", 0, 1, ACCEPT)
     transition = share.release("a")
     assert transition.batches == [StateBatch(2, 2, 0, 1), StateBatch(3, 3, 0, 1)]
-    share.settle(transition, ok=True)
+    share.complete_transition(transition, ok=True)
     assert acquire(share, "b", (0, 3)) == [(2, 3, 2)]
 
 
@@ -179,7 +179,7 @@ def test_record_is_unavailable_while_its_acknowledgement_is_being_written() -> N
     assert acquire(share, "b", (0, 0), at=0) == []
     assert share.expire(LOCK_MS) == []
     assert refusal(share, "a", 0, 0, ACCEPT) is ErrorCode.INVALID_RECORD_STATE
-    share.settle(transition, ok=True)
+    share.complete_transition(transition, ok=True)
     assert acquire(share, "b", (0, 0)) == [(0, 0, 2)]
 
 
@@ -187,7 +187,7 @@ def test_failed_state_write_rolls_back_the_acknowledgement() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 1, (ACCEPT,))])
-    share.settle(transition, ok=False)
+    share.complete_transition(transition, ok=False)
     assert share.start_offset == 0
     assert share.expire(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
 
@@ -353,14 +353,14 @@ def test_a_rejected_record_is_archived_after_it_was_written_to_the_dead_letter_t
     acquire(share, "a", (0, 2))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 2, (REJECT, ACCEPT, ACCEPT))])
     assert transition.batches[0] == StateBatch(0, 0, 3, 1)
-    assert share.take_dead() == []
-    share.settle(transition, ok=True)
-    [dead] = share.take_dead()
+    assert share.take_dead_letters() == []
+    share.complete_transition(transition, ok=True)
+    [dead] = share.take_dead_letters()
     assert dead[:4] == (0, 0, 1, REJECTED)
     assert (share.start_offset, share.complete_count) == (0, 2)
     assert acquire(share, "b", (0, 2), at=0) == []
-    assert share.bury(dead) == [StateBatch(0, 0, 4, 1)]
-    share.move_start()
+    assert share.archive_dead_letters(dead) == [StateBatch(0, 0, 4, 1)]
+    share.advance_start_offset()
     assert share.start_offset == 3
 
 
@@ -373,8 +373,8 @@ def test_record_at_the_delivery_limit_goes_to_the_dead_letter_topic(way: str) ->
     elif way == "release":
         say(share, "a", 0, 0, RELEASE)
     else:
-        share.settle(share.release("a"), ok=True)
-    [dead] = share.take_dead()
+        share.complete_transition(share.release("a"), ok=True)
+    [dead] = share.take_dead_letters()
     assert dead[:4] == (0, 0, 2, DELIVERED_TOO_OFTEN)
 
 
@@ -382,9 +382,9 @@ def test_unpersisted_rejection_produces_no_dead_letter() -> None:
     share = SharePartition(0, limits=DEAD)
     acquire(share, "a", (0, 0))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (REJECT,))])
-    share.settle(transition, ok=False)
-    assert share.take_dead() == []
-    assert share.holder(0) == ("a", LOCK_MS)
+    share.complete_transition(transition, ok=False)
+    assert share.take_dead_letters() == []
+    assert share.lock_holder(0) == ("a", LOCK_MS)
 
 
 @pytest.mark.parametrize(("count", "reason"), [(1, REJECTED), (2, DELIVERED_TOO_OFTEN)])
@@ -392,5 +392,5 @@ def test_new_leader_retries_pending_dead_letters(count: int, reason: str) -> Non
     """It cannot know whether the former leader wrote them."""
     stored = StateBatch(4, 5, int(RecordState.ARCHIVING), count)
     share = SharePartition(4, [stored], DEAD)
-    assert [dead[:4] for dead in share.take_dead()] == [(4, 5, count, reason)]
+    assert [dead[:4] for dead in share.take_dead_letters()] == [(4, 5, count, reason)]
     assert share.start_offset == 4

@@ -52,7 +52,7 @@ class Desk:
         records = self.log if length is None else self.log[:length]
         machine.replay(records)
         machine.commit(records)
-        machine.loaded(self.now)
+        machine.on_loaded(self.now)
         return machine
 
     def fail_over(self) -> None:
@@ -134,7 +134,7 @@ class Desk:
 
     def owed(self) -> MarkersOwed:
         """Return the only transaction whose markers are pending."""
-        (owed,) = self.machine.take_owed()
+        (owed,) = self.machine.take_pending_markers()
         return owed
 
     def complete(self) -> MarkersOwed:

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
-from minikafka.core.transactions.marker_queue import MarkerOutcome, by_leader, outcome_of
+from minikafka.core.transactions.marker_queue import MarkerOutcome, group_by_leader, outcome_of
 
 PARTITIONS = [TopicPartition("t", index) for index in range(5)]
 
@@ -14,7 +14,7 @@ PARTITIONS = [TopicPartition("t", index) for index in range(5)]
 def test_markers_are_grouped_by_partition_leader() -> None:
     """Offline partitions wait, and deleted partitions are returned separately."""
     leaders = dict(zip(PARTITIONS, (2, 1, 2, NO_LEADER, None), strict=True))
-    asked, gone = by_leader(PARTITIONS, leaders.__getitem__)
+    asked, gone = group_by_leader(PARTITIONS, leaders.__getitem__)
     assert list(asked.items()) == [
         (1, (PARTITIONS[1],)),
         (2, (PARTITIONS[0], PARTITIONS[2])),

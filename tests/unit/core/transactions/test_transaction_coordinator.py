@@ -43,12 +43,12 @@ def test_a_description_omits_partitions_that_have_their_marker() -> None:
     producer = desk.producer()
     desk.add(producer, P0, P1)
     desk.end(producer)
-    desk.machine.mark(desk.owed(), (P1,))
+    desk.machine.set_partitions_awaiting_markers(desk.owed(), (P1,))
     assert desk.known.topic_partitions == (P1,)
     desk.fail_over()
     assert desk.known.topic_partitions == (P0, P1)
     owed = desk.owed()
-    desk.machine.mark(owed, (P1,))
+    desk.machine.set_partitions_awaiting_markers(owed, (P1,))
     desk.do(desk.machine.complete(owed, desk.now))
     assert desk.known.topic_partitions == ()
 
@@ -136,7 +136,7 @@ def test_prepared_transaction_is_completed_after_failover(
     assert refusal(lambda: desk.end(producer, committed=not committed)) is BUSY
     desk.do(desk.machine.complete(first, desk.now))
     desk.fail_over()
-    assert desk.machine.take_owed() == ()
+    assert desk.machine.take_pending_markers() == ()
 
 
 def test_loading_resumes_markers_only_after_a_prepare_record() -> None:
@@ -148,7 +148,9 @@ def test_loading_resumes_markers_only_after_a_prepare_record() -> None:
     desk.add(producer, P1)
     desk.end(producer, committed=False)
     desk.complete()
-    owing = [bool(desk.load(length).take_owed()) for length in range(len(desk.log) + 1)]
+    owing = [
+        bool(desk.load(length).take_pending_markers()) for length in range(len(desk.log) + 1)
+    ]
     assert owing == [False, False, False, True, False, False, True, False]
 
 
@@ -159,9 +161,9 @@ def test_markers_wait_until_the_prepare_record_is_committed() -> None:
     desk.add(producer)
     decision = desk.decide_end(producer, committed=True)
     desk.write(decision)
-    assert desk.machine.take_owed() == ()
+    assert desk.machine.take_pending_markers() == ()
     desk.settle(decision)
-    assert len(desk.machine.take_owed()) == 1
+    assert len(desk.machine.take_pending_markers()) == 1
 
 
 def test_prepare_record_committed_after_its_timeout_still_gets_markers() -> None:

@@ -92,9 +92,9 @@ def test_wrong_producer_state_after_truncation_breaks_p4(what: str) -> None:
             await send(s, sequence)
         log = led(s).log
         if what == "invented":
-            log.producers.take(producer_batch(0, offset=2, producer_id=9))
+            log.producers.apply_batch(producer_batch(0, offset=2, producer_id=9))
         elif what == "ahead":
-            log.producers.take(producer_batch(3, offset=3))
+            log.producers.apply_batch(producer_batch(3, offset=3))
         else:
             log.producers.entries[1].batches.popleft()
         ProducerStates.truncate = lambda self, end_offset, batches: None  # type: ignore[method-assign]

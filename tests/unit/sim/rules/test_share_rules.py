@@ -88,7 +88,7 @@ class ShareCell:
         self.model.shares.spoke(KEY, [offset])
         said = [AcknowledgementBatch(offset, offset, (kind,))]
         transition = self.share.acknowledge(member_id, said)
-        self.share.settle(transition, ok=True)
+        self.share.complete_transition(transition, ok=True)
         if written:
             self.fold(ShareUpdate(KEY, self.change(*transition.batches)))
         self.answer(ApiKey.SHARE_ACKNOWLEDGE, member_id, 2, ((offset, kind),), 0)
@@ -178,7 +178,7 @@ def test_normal_share_group_lifecycle_violates_no_invariant() -> None:
     cell.fold(ShareUpdate(KEY, cell.change(*expired)))
     cell.give("a", 1, 3)
     transition = cell.share.release("a")
-    cell.share.settle(transition, ok=True)
+    cell.share.complete_transition(transition, ok=True)
     cell.end("a")
     cell.give("b", 1, 3)
     cell.written()

@@ -365,7 +365,7 @@ def test_assignments_are_computed_at_most_once_per_interval() -> None:
     second.leave()
     third = desk.join_new("c")
     assert third.has == {"t": (0, 1, 2, 3)}
-    desk.coordinator.on_times({"g": GroupTimes(50_000, 7_000, assignment_interval_ms=0)})
+    desk.coordinator.set_group_times({"g": GroupTimes(50_000, 7_000, assignment_interval_ms=0)})
     assert desk.join_new("d").epoch == third.epoch + 1
     desk.now_ms -= 60_000  # the clock of another coordinator is behind
     assert desk.join_new("e").epoch == third.epoch + 2
@@ -395,7 +395,7 @@ def test_replaced_members_tombstones_precede_the_new_members_records() -> None:
 
 def test_group_config_overrides_heartbeat_interval_and_session_timeout() -> None:
     desk = ConsumerDesk()
-    desk.coordinator.on_times({"g": GroupTimes(50_000, 7_000)})
+    desk.coordinator.set_group_times({"g": GroupTimes(50_000, 7_000)})
     answer = desk.send("a", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={})
     assert answer.heartbeat_interval_ms == 7_000
     desk.advance(49_999)

@@ -18,7 +18,7 @@ from minikafka.core.groups.group_commands import (
     ShareHeartbeat,
     ShareHeartbeatAnswer,
 )
-from minikafka.core.groups.share.share_state import share_state_begun, state_to_delete
+from minikafka.core.groups.share.share_state import end_state_initialization, state_to_delete
 from minikafka.core.groups.state.group_timers import RETRY_MS
 from tests.unit.core.groups.consumer_desk import ConsumerDesk, topic_id
 from tests.unit.core.groups.desk import protocols
@@ -45,7 +45,7 @@ class ShareDesk(ConsumerDesk):
     def begin(self, partitions: Partitions, *, ok: bool = True) -> None:
         """Report whether the initialization of share state succeeded."""
         self.run(
-            lambda coordinator, now: share_state_begun(
+            lambda coordinator, now: end_state_initialization(
                 coordinator.table, "g", partitions, ok=ok
             )
         )
@@ -224,7 +224,7 @@ def test_only_an_empty_group_is_deleted() -> None:
     assert code is ErrorCode.NON_EMPTY_GROUP
     desk.beat("a", -1)
     assert state_to_delete(desk.coordinator.table, "g") == ALL
-    desk.run(lambda coordinator, now: coordinator.topics_removed(["t"], [T]))
+    desk.run(lambda coordinator, now: coordinator.on_topics_removed(["t"], [T]))
     assert state_to_delete(desk.coordinator.table, "g") == {}
     [listed] = desk.coordinator.list_groups()
     assert (listed.state, listed.group_type) == ("Empty", "share")

@@ -72,7 +72,7 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
         assert on_commit is not None
         on_commit(ErrorCode.NOT_ENOUGH_REPLICAS, Moment(now_ms, 0))
 
-    timers.schedule_until_taken(("k",), 5, lambda now: Decision(("record",), None))
+    timers.schedule_until_committed(("k",), 5, lambda now: Decision(("record",), None))
     fail_at(5)
     assert timers.next_deadline_ms() == 5 + RETRY_MS
     fail_at(5 + RETRY_MS)
@@ -87,8 +87,8 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
 
 def test_timer_is_not_retried_after_a_successful_or_empty_write() -> None:
     timers = Timers()
-    timers.schedule_until_taken(("k",), 5, lambda now: Decision(("record",), None))
-    timers.schedule_until_taken(("n",), 5, lambda now: NOTHING)
+    timers.schedule_until_committed(("k",), 5, lambda now: Decision(("record",), None))
+    timers.schedule_until_committed(("n",), 5, lambda now: NOTHING)
     action = timers.take_due(5)
     assert action is not None
     decision = action(Moment(5, 0))

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.log.checking.verification import verification
+from minikafka.core.log.checking.verification import verify_and_repair
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
 from minikafka.core.log.directory import claim_directory
@@ -71,7 +71,7 @@ class Disk:
     def stop(self) -> None:
         """Shut down cleanly."""
         self.log.flush()
-        self.log.save_point()
+        self.log.save_recovery_point()
         write_clean_shutdown(self.storage, 1, {NAME: self.log.extent})
 
     def files(self, *suffixes: str) -> list[str]:
@@ -92,7 +92,7 @@ class Disk:
 
     def verified(self) -> PartitionLog:
         """Start, and verify all files."""
-        for _ in verification(self.start()):
+        for _ in verify_and_repair(self.start()):
             pass
         return self.log
 
@@ -274,7 +274,7 @@ def test_corrupt_epoch_is_detected_before_a_segment_that_startup_skips(
     good = [Batch(memoryview(bytes(each.view))) for each in disk.log.batches()]
     before, name = state(disk.log), disk.log.segments[1].name
     disk.log.flush()
-    disk.log.save_point()
+    disk.log.save_recovery_point()
     if is_clean:
         disk.stop()
     disk.flip(name, position)

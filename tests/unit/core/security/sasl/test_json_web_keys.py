@@ -14,7 +14,11 @@ from jwt.utils import base64url_encode
 
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.extras import install_advice
-from minikafka.core.security.sasl.bearer_tokens import TokenRejected, UnknownKey, decoded
+from minikafka.core.security.sasl.bearer_tokens import (
+    TokenRejected,
+    UnknownKey,
+    decode_base64url,
+)
 from minikafka.core.security.sasl.json_web_keys import signature_check
 
 RSA = rsa.generate_private_key(65537, 2048)
@@ -63,7 +67,7 @@ def test_ec_coordinates_and_signatures_may_have_variable_length(zeros: int) -> N
     key = ec.derive_private_key(1, ec.SECP521R1())  # its x begins with a zero
     fields = fields_of(key.public_key(), "ES512")
     for name in ("x", "y"):
-        number = bytes(zeros) + decoded(fields[name]).lstrip(b"\0")
+        number = bytes(zeros) + decode_base64url(fields[name]).lstrip(b"\0")
         fields[name] = base64url_encode(number).decode()
     signatures = (jwt.get_algorithm_by_name("ES512").sign(b"data", key) for _ in range(500))
     full = next(each for each in signatures if each[0] == each[66] == 0)  # one of four

@@ -54,39 +54,41 @@ def new_session(session_ms_max: int = 0, expires_ms: int | None = None) -> SaslS
 
 def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
     """Authenticate and return the lifetime."""
-    assert session.admits(HANDSHAKE, now_ms)
-    assert session.choose("PLAIN", raw_tokens=False)
-    assert session.admits(AUTHENTICATE, now_ms)
+    assert session.admit_request(HANDSHAKE, now_ms)
+    assert session.select_mechanism("PLAIN", raw_tokens=False)
+    assert session.admit_request(AUTHENTICATE, now_ms)
     return session.authenticate(user, now_ms, 1_000_000 + now_ms)[1]
 
 
 def test_sasl_session_enforces_the_request_order() -> None:
     session = new_session()
-    assert [session.admits(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
-    assert session.admits(VERSIONS, 0, is_served=False)
-    assert session.admits(VERSIONS, 0)
-    assert not session.admits(VERSIONS, 0)
-    assert session.admits(HANDSHAKE, 0)
-    session.choose("PLAIN", raw_tokens=False)
-    assert [session.admits(each, 0) for each in (OTHER, VERSIONS, HANDSHAKE)] == [False] * 3
+    assert [session.admit_request(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
+    assert session.admit_request(VERSIONS, 0, is_served=False)
+    assert session.admit_request(VERSIONS, 0)
+    assert not session.admit_request(VERSIONS, 0)
+    assert session.admit_request(HANDSHAKE, 0)
+    session.select_mechanism("PLAIN", raw_tokens=False)
+    assert [session.admit_request(each, 0) for each in (OTHER, VERSIONS, HANDSHAKE)] == [
+        False
+    ] * 3
     assert session.authenticate(b"+", 0, 0) == (b"+", 0)
     assert session.principal == ANONYMOUS
     assert session.authenticate(b"bob", 0, 0) == (b"bob", 0)
     assert session.principal == Principal("bob")
-    assert all(session.admits(each, 10**9) for each in SaslRequest)
+    assert all(session.admit_request(each, 10**9) for each in SaslRequest)
 
 
 def test_mechanism_that_is_not_enabled_ends_the_session() -> None:
     """The connection closes; nothing more is handled."""
     session = new_session()
-    assert not session.choose("GSSAPI", raw_tokens=False)
-    assert not any(session.admits(each, 0) for each in SaslRequest)
+    assert not session.select_mechanism("GSSAPI", raw_tokens=False)
+    assert not any(session.admit_request(each, 0) for each in SaslRequest)
 
 
 def test_wrong_credentials_get_a_generic_error() -> None:
     """It does not reveal whether the user exists."""
     session = new_session()
-    session.choose("PLAIN", raw_tokens=True)
+    session.select_mechanism("PLAIN", raw_tokens=True)
     assert session.takes_raw_tokens
     with pytest.raises(AuthenticationRefused) as raised:
         session.authenticate(b"wrong", 0, 0)
@@ -94,7 +96,7 @@ def test_wrong_credentials_get_a_generic_error() -> None:
         "Authentication failed during authentication due to invalid credentials with SASL "
         "mechanism PLAIN"
     )
-    assert not any(session.admits(each, 0) for each in SaslRequest)
+    assert not any(session.admit_request(each, 0) for each in SaslRequest)
 
 
 @pytest.mark.parametrize(
@@ -106,8 +108,10 @@ def test_session_lifetime_is_the_lower_of_max_reauth_and_credential_expiry(
 ) -> None:
     session = new_session(session_ms_max, expires_ms)
     assert log_in(session) == lifetime_ms
-    assert session.admits(OTHER, lifetime_ms)
-    assert session.admits(OTHER, lifetime_ms + 1) is (lifetime_ms == 0 and expires_ms is None)
+    assert session.admit_request(OTHER, lifetime_ms)
+    assert session.admit_request(OTHER, lifetime_ms + 1) is (
+        lifetime_ms == 0 and expires_ms is None
+    )
 
 
 def test_reauthentication_extends_the_session() -> None:
@@ -115,10 +119,10 @@ def test_reauthentication_extends_the_session() -> None:
     session = new_session(5_000)
     log_in(session)
     assert log_in(session, now_ms=4_000) == 5_000
-    assert session.admits(OTHER, 9_000)
-    assert session.admits(HANDSHAKE, 4_999)
+    assert session.admit_request(OTHER, 9_000)
+    assert session.admit_request(HANDSHAKE, 4_999)
     assert session.is_complete
-    assert not session.admits(OTHER, 9_001)
+    assert not session.admit_request(OTHER, 9_001)
     assert session.has_expired(9_001)
 
 
@@ -129,7 +133,7 @@ def test_reauthentication_cannot_change_user_or_mechanism() -> None:
         log_in(session, b"eve", 2_000)
     session = new_session(5_000)
     log_in(session)
-    assert session.admits(HANDSHAKE, 2_000)
-    assert session.choose("OAUTHBEARER", raw_tokens=False)
+    assert session.admit_request(HANDSHAKE, 2_000)
+    assert session.select_mechanism("OAUTHBEARER", raw_tokens=False)
     with pytest.raises(AuthenticationRefused, match="not supported for re-authentication"):
         session.authenticate(b"bob", 2_000, 0)
