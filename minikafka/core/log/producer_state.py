@@ -88,7 +88,7 @@ Rules of this file
     producer-state-from-log: The batches of the log, applied in order, determine the state.
     duplicates-recognized: A repetition of one of a producer's last five batches is recognized.
     sequences-without-gap: Sequence numbers of a producer epoch have no gaps, and start with 0
-        if an older epoch is known.
+        if an older epoch is known. Only a producer's first batch after a restore may skip some.
     old-producer-epoch-fenced: A producer with an old epoch cannot write.
     follower-accepts-leader-batches: A follower appends the leader's batches without these
         checks.
@@ -490,7 +490,8 @@ def _check_sequence(batch: Batch, entry: ProducerEntry) -> None:
     else:
         last = entry.last_sequence
         expected = 0 if last == _SEQUENCE_MAX else last + 1
-        # The first batch after a restore may follow batches that the restore has undone.
+        # DIVERGENCE(sequence-gap-after-restore): the first batch after a restore may follow
+        # batches that the restore has undone.
         if sequence > expected and entry.last_offset == entry.restored_offset:
             return
     if sequence != expected:
