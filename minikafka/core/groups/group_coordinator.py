@@ -274,10 +274,10 @@ class GroupCoordinator:
     ) -> None:
         """Prepare for a clock that is about to skip `ms`, in several steps.
 
-        The caller ends with `schedule_expiry_check_now`, so the periodic check needs no steps. Connected
-        members keep their sessions, because their clients would have sent heartbeats. They had
-        no time to take part in a rebalance that began since the first step, so its timeout does
-        not pass either.
+        The caller ends with `schedule_expiry_check_now`, so the periodic check needs no steps.
+        Connected members keep their sessions, because their clients would have sent heartbeats.
+        They had no time to take part in a rebalance that began since the first step, so its
+        timeout does not pass either.
 
         Args:
             ms: the time that is left to skip, in this step and the later ones.
@@ -298,7 +298,7 @@ class GroupCoordinator:
     def join_group(
         self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
     ) -> Decision[None]:
-        """Handle JoinGroup; see `membership.join_group` and `classic_members.join_classic_member`."""
+        """Handle JoinGroup; see `membership.join_group` and `classic_members`."""
         return self._report_command(command, now, self._join(command, answer, now))
 
     def _join(
@@ -328,7 +328,7 @@ class GroupCoordinator:
     def sync_group(
         self, command: SyncGroup, answer: Deferred[SyncAnswer], now: Moment
     ) -> Decision[None]:
-        """Handle SyncGroup; see `syncing.sync_group` and `classic_members.sync_classic_member`."""
+        """Handle SyncGroup; see `syncing.sync_group` and `classic_members`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
             decision = classic_members.sync_classic_member(
@@ -339,7 +339,7 @@ class GroupCoordinator:
         return self._report_command(command, now, decision)
 
     def heartbeat(self, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
-        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members.heartbeat_classic_member`."""
+        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
             decision = classic_members.heartbeat_classic_member(
@@ -350,7 +350,7 @@ class GroupCoordinator:
         return self._report_command(command, now, decision)
 
     def leave_group(self, command: LeaveGroup, now: Moment) -> Decision[tuple[ErrorCode, ...]]:
-        """Remove members; see `membership.leave_group` and `classic_members.leave_consumer_group`."""
+        """Remove members; see `membership.leave_group` and `classic_members`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
             decision = classic_members.leave_consumer_group(self._table, group, command, now)

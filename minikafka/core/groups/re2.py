@@ -50,7 +50,7 @@ Assertion: TypeAlias = Callable[[str, int], bool]
 _Threads: TypeAlias = tuple[int, ...]
 
 _KEPT_MAX = 100_000
-"""The limit of the steps in all moves that a program remembers."""
+"""The maximum number of steps in a program's transition cache."""
 
 
 class Program:
@@ -60,7 +60,7 @@ class Program:
         self._steps = steps
         self._start = start
         self._looks_back = any(step.check is not None for step in steps)
-        # Names of topics have common beginnings, for which the moves are the same.
+        # Topic names often share a prefix, so the same transitions are needed repeatedly.
         self._moves: dict[tuple[_Threads, str, str], _Threads] = {}
         self._kept = 0
 
@@ -223,7 +223,7 @@ class CharacterReader:
     # --- the text --------------------------------------------------------------------------
 
     def has_more(self) -> bool:
-        """Return whether the end is not reached."""
+        """Return True if there are characters left to read."""
         return self._at < len(self._text)
 
     def _peek(self) -> str:

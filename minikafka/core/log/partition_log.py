@@ -385,12 +385,16 @@ class PartitionLog(RepairableLog):
         is_committed = first < self.high_watermark
         last = (self.high_watermark if is_committed else self.log_end_offset) - 1
         # An uncommitted end is removed after most failovers, which is no reason for a warning.
-        is_news = is_committed or (where and first < self._end_at_start)
+        should_warn = is_committed or (where and first < self._end_at_start)
         self._end_at_start = min(self._end_at_start, offset)
         logger.log(
-            logging.WARNING if is_news else logging.INFO,
+            logging.WARNING if should_warn else logging.INFO,
             "removed the %soffsets %d to %d of %s, to follow the log of another replica.%s",
-            *("committed " * is_committed, first, last, self.name, where),
+            "committed " if is_committed else "",
+            first,
+            last,
+            self.name,
+            where,
         )
 
     def _restart_empty(self, new_start: Offset) -> None:

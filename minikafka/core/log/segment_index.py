@@ -35,8 +35,8 @@ class SegmentIndex:
     Args:
         base_offset: of the segment.
         interval_bytes: the least distance between two entries.
-        offsets, times: the content of the files, if there are any. Call `truncate_at` then, and `index_batch` for
-            each batch from the last entry on.
+        offsets, times: the content of the files, if there are any. Call `truncate_at` then, and
+            `index_batch` for each batch from the last entry on.
 
     Attributes:
         offsets: the entries of the offset index, as in its file.

@@ -53,7 +53,9 @@ def set_aside(
             else:
                 storage.fsync(name)
                 storage.rename(name, kept)
-    return f" They are in {directory}, and `minikafka recover` prints them." * (number > first)
+    if number <= first:
+        return ""
+    return f" They are in {directory}, and `minikafka recover` prints them."
 
 
 def set_aside_ms(name: str) -> int | None:

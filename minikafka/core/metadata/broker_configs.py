@@ -42,7 +42,8 @@ def check_broker_change(
         replaces: the configs that are set now and not in `resource` are removed.
 
     Raises:
-        KafkaError: INVALID_REQUEST, or INVALID_CONFIG for an operation on a config that is no list.
+        KafkaError: INVALID_REQUEST, or INVALID_CONFIG for an operation on a config that is not a
+            list.
     """
     if resource.name:
         _check_broker_id(resource.name, receiver)

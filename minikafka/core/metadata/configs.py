@@ -124,7 +124,7 @@ def prevalidate_changes(
     replaces: bool = False,
     may_change_brokers: bool = True,
 ) -> list[ConfigRefusal | None]:
-    """Return the error in the form of each resource's changes, or None.
+    """Return an error for each resource whose changes are malformed, and None for the others.
 
     The broker that receives the request checks this first, then the controller checks it again.
 

@@ -13,9 +13,8 @@ Rules of this file
     unclean-shutdown-leaves-isr: A broker that did not shut down cleanly is removed from every
         ISR and ELR before it is registered.
 
-The sessions of brokers, which heartbeats extend.
-
-Sessions are not in the metadata log: a new controller starts with new ones. Counterpart:
+`Liveness` tracks the broker sessions, which heartbeats extend. Sessions are not in the metadata
+log, so a new controller starts a new session for each unfenced broker. Counterpart:
 org.apache.kafka.controller.BrokerHeartbeatManager; KIP-631.
 """
 

@@ -214,7 +214,7 @@ def _partition_change_record(
         number,
         new.isr,
         new.leader,
-        old.leader_epoch + (shrinks or new.leader != old.leader),
+        old.leader_epoch + 1 if shrinks or new.leader != old.leader else old.leader_epoch,
         old.partition_epoch + 1,
         new.recovering,
         replicas=() if target.replicas == old.replicas else target.replicas,
@@ -338,7 +338,7 @@ def fence_changes(
 
 
 def unfence_changes(image: MetadataImage, unfenced_id: BrokerId) -> list[PartitionChanged]:
-    """Return the records that elect leaders for partitions without one, now that `unfenced_id` is alive.
+    """Return the elections for leaderless partitions after a broker is unfenced.
 
     DIVERGENCE(empty-disk-elected): Kafka does not elect a broker with a new disk at this moment.
     """

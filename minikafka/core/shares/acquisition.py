@@ -37,12 +37,12 @@ class AcquiredRecords(NamedTuple):
 
 
 class Acquisition:
-    """One choice of records.
+    """Selects and locks the records of one partition for one ShareFetch request.
 
     Args:
         batches: first and last offset of each batch that was read from the log, both inclusive.
         batch_size: split new records into pieces of about this many, at the ends of batches.
-        delivery_count_limit: a record is delivered at most so often.
+        delivery_count_limit: the maximum number of delivery attempts for a record.
         lock: gives records to the member.
 
     Attributes:
@@ -212,7 +212,11 @@ def _merge_adjacent(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
     """Merge neighbours with the same delivery count."""
     merged: list[AcquiredRecords] = []
     for records in taken:
-        if merged and merged[-1].last + 1 == records.first and merged[-1][2] == records[2]:
+        if (
+            merged
+            and merged[-1].last + 1 == records.first
+            and merged[-1].delivery_count == records.delivery_count
+        ):
             merged[-1] = merged[-1]._replace(last=records.last)
         else:
             merged.append(records)

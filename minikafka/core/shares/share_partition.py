@@ -69,7 +69,8 @@ class ShareLimits(Struct, frozen=True):
 class DeadRecords(NamedTuple):
     """Records for the dead-letter topic; both ends are inclusive.
 
-    `reason` is Kafka's text. Pass the object to `SharePartition.archive_dead_letters` after the records were written.
+    `reason` is Kafka's text. Pass the object to `SharePartition.archive_dead_letters` after the
+    records were written.
     """
 
     first: Offset

@@ -68,7 +68,7 @@ class TransactionCoordinator:
         self._limits = limits
         self._version = version
         self._known: dict[str, TransactionMetadata] = {}
-        # Invariant: at most one step of each id is not settled.
+        # Invariant: each transactional id has at most one pending transition.
         self._pending: dict[str, None] = {}
         self._owed: dict[str, MarkersOwed] = {}
         # The partitions of decided transactions that still lack their marker, if some have it.
@@ -244,7 +244,7 @@ class TransactionCoordinator:
     def _begin_transition(
         self, transactional_id: str, after: TransactionMetadata | None, answer: T
     ) -> Decision[T]:
-        """Return the decision; until it is settled, the transactional id accepts no other step."""
+        """Return the decision, and block other transitions until its write commits or fails."""
         self._pending[transactional_id] = None
         record = TransactionRecord(transactional_id, after)
         on_commit = partial(self._clear_pending_transitions, (transactional_id,))

@@ -204,7 +204,7 @@ def schedule_heartbeat_timeout(
     now: Moment,
     timeout_ms: int | None = None,
 ) -> None:
-    """Restart the session timeout of a member, or another timeout."""
+    """Restart a member's heartbeat deadline; `timeout_ms` defaults to its session timeout."""
     group_id = group.group_id
     member_id = member.member_id
 

@@ -327,7 +327,7 @@ def join_static_member(
 
 
 class Change:
-    """Carries out the three steps for one member, and adds their records to `records`."""
+    """Applies one member's request to its group, and adds the resulting records to `records`."""
 
     def __init__(
         self,
@@ -349,7 +349,7 @@ class Change:
         self._resubscribes = False
 
     def update_and_reconcile(self, owned: Partitions | None) -> ConsumerMember:
-        """Return the member after all steps.
+        """Update the group epoch and the target assignment, and return the reconciled member.
 
         Args:
             owned: the partitions that the member reports as its own, or None for no report.

@@ -64,9 +64,9 @@ class Timers:
                 self.schedule(key, now_ms, action)
 
     def postpone(self, ms: int, should_postpone: Callable[[TimerKey], bool], since: int) -> int:
-        """Delay by `ms` the deadlines that `should_postpone` selects, if set after number `since`.
+        """Delay the selected deadlines by `ms` if their sequence number is above `since`.
 
-        Return the number of the last deadline that was set.
+        Return the sequence number of the last deadline that was set.
         """
         for key, (deadline_ms, number, action) in self._set.items():
             if number > since and should_postpone(key):

@@ -218,7 +218,7 @@ class ModernGroup(ABC, Generic[M, T]):
 
     @property
     def is_cleared(self) -> bool:
-        """Whether the replay has deleted all that must go before the group itself."""
+        """True if the members and the target assignment are deleted, so the group can be too."""
         return not self.members and not self.targets and self.assignment_epoch == -1
 
     def member_tombstones(self, member_id: str) -> tuple[Any, ...]:

@@ -70,7 +70,8 @@ def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
         return ConfiguredTopology(topology.epoch, None, problem=status)
     problem = None
     if missing:
-        text = f"Internal topics are missing: {_summarize_topic_names([topic.name for topic in missing])}"
+        names = _summarize_topic_names([topic.name for topic in missing])
+        text = f"Internal topics are missing: {names}"
         problem = GroupStatus(StatusCode.MISSING_INTERNAL_TOPICS, text)
     return ConfiguredTopology(topology.epoch, counts.subtopologies, missing, problem)
 

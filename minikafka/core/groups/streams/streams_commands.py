@@ -1,6 +1,4 @@
-"""The heartbeat of a member of a streams group and its response, independent of API versions.
-
-Checks of requests to streams groups.
+"""The StreamsGroupHeartbeat request, its validation and its response, for all API versions.
 
 Counterpart: the throwIf methods of GroupCoordinatorService and GroupMetadataManager. KIP-1071.
 """

@@ -148,7 +148,7 @@ class _HeartbeatHandler:
         self.replaced_id: str | None = None
 
     def handle(self) -> StreamsHeartbeatAnswer:
-        """Return the response after all steps."""
+        """Update the member, the topology and the assignment, and return the response."""
         group = self._group
         command = self._command
         member = self._get_or_create_member()

@@ -202,7 +202,7 @@ class StartupRepair:
         return True
 
     def _report_lost_part(self, part: LostPart) -> None:
-        """Name a part that leaves the log, and keep it unless it is the start of a batch."""
+        """Report bytes that are removed from the log, and save them unless they are a torn batch."""
         header = header_at(self._storage, part.file, part.position)
         detail = f"at byte {part.position}: removed {part.size} bytes"
         if header is None or (

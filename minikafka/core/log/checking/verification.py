@@ -30,6 +30,7 @@ def verify_and_repair(log: PartitionLog) -> Iterator[int]:
 
 
 def _verify_segment(segment: StoredSegment) -> Generator[int, None, bool]:
+    """Yield the size of each batch; return False if the file or its indexes are damaged."""
     end = segment.next_offset
     latest_ms = segment.max_timestamp_ms
     check = segment.index_check()

@@ -123,7 +123,7 @@ def check_signed(
 
 
 def decode_base64url(text: str) -> bytes:
-    """Return the data of Base64 for URLs, which has no padding.
+    """Decode URL-safe Base64 without padding.
 
     Raises:
         ValueError: the text is malformed.

@@ -1,10 +1,7 @@
-"""The interface and the errors that all SASL mechanisms share.
+"""The broker's side of a SASL exchange, with PLAIN (RFC 4616) and OAUTHBEARER (RFC 7628).
 
-SASL/PLAIN (RFC 4616). Counterparts: PlainSaslServer, PlainServerCallbackHandler.
-
-SASL/OAUTHBEARER (RFC 7628).
-
-Counterparts: OAuthBearerSaslServer, OAuthBearerClientInitialResponse.
+Counterparts: PlainSaslServer, PlainServerCallbackHandler, OAuthBearerSaslServer,
+OAuthBearerClientInitialResponse.
 """
 
 from __future__ import annotations

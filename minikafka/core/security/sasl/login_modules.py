@@ -158,7 +158,7 @@ class _Reader:
         return ConfigError(f"{location} {problem}")
 
     def skip_symbol(self, sign: str) -> bool:
-        """Skip the sign and return True if it comes next."""
+        """Skip a punctuation character if it comes next, and return whether it did."""
         is_next = self._text.startswith(sign, self._position)
         if is_next:
             self._move_to(self._position + 1)
