@@ -14,7 +14,7 @@ from minikafka.cli.output import show_note, show_text, suppress_interrupt, with_
 from minikafka.cli.parsing import check_output_path
 from minikafka.core.base.extras import install_advice
 from minikafka.sim.runner.job import Job, JobRefused, Report
-from minikafka.sim.runner.replay import Replay, replay, run_here, unlike_workers
+from minikafka.sim.runner.replay import Replay, hash_seed_warning, replay, run_in_process
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from minikafka.system import command_line
 
@@ -53,10 +53,10 @@ def trial(
         again = None
         if in_process:
             job.prepare()
-            if why := unlike_workers():
+            if why := hash_seed_warning():
                 show_note(f"note: {why}")
             # The only run keeps its trace, for the story of a violation.
-            report, again = run_here(job, seed, timeline_lines)
+            report, again = run_in_process(job, seed, timeline_lines)
         else:
             (report,) = run_seeds(job, [seed], jobs=1)
         if not report.ok and not as_json:

@@ -50,7 +50,11 @@ from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.convergence import storm, unrepaired, wrong_replicas
+from minikafka.sim.rules.convergence import (
+    check_disks_repaired,
+    check_idle_callback_rate,
+    check_replicas_equal,
+)
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.runner.job import Report
@@ -97,7 +101,9 @@ async def give_up_lost_records(simulation: Simulation) -> None:
             expected = model.partition(log)
             for hole in _lost_holes(model, broker.id, log):
                 simulation.note(f"a user gives up the {hole} of {log.name}")
-                expected.give_up(expected.chains[broker.id], hole.start, hole.end)
+                expected.record_abandoned_range(
+                    expected.chains[broker.id], hole.start, hole.end
+                )
                 for name in hole.files:
                     broker.disk.lose(name)
         broker.restart()
@@ -328,7 +334,7 @@ class Trial:
         await self._wait_repaired()
         skipped = groups.skipped()
         for wrong in (
-            wrong_replicas(simulation),
+            check_replicas_equal(simulation),
             None if skipped is None else ("group-skip", skipped),
             transactions.wrong(),
         ):
@@ -367,7 +373,9 @@ class Trial:
         """
         simulation = self._simulation
         until_s = simulation.now + self._patience_s
-        while (problem := unchecked(simulation) or unrepaired(simulation)) is not None:
+        while (
+            problem := unchecked(simulation) or check_disks_repaired(simulation)
+        ) is not None:
             if simulation.now > until_s:
                 raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
             await simulation.sleep(IDLE_S)
@@ -527,7 +535,7 @@ class Trial:
         loop = self._simulation.loop
         before = loop.steps
         await self._simulation.sleep(IDLE_S)
-        wrong = storm(self._simulation, loop.steps - before, IDLE_S)
+        wrong = check_idle_callback_rate(self._simulation, loop.steps - before, IDLE_S)
         if wrong is not None:
             raise Violation("L9", wrong)
 

@@ -11,7 +11,7 @@ from minikafka.selftest.profiles import APPLIED, LEDGER
 from minikafka.selftest.trial import drawn_trial
 from minikafka.selftest.trial_clients import run_clients
 from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind
-from minikafka.sim.reduction.shrinking import shrunk_text
+from minikafka.sim.reduction.shrinking import shrink_and_report
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 
@@ -29,7 +29,7 @@ def shrunk_trial(
         write_to: file for the shrunk run as a test; None to write none.
     """
     frame = trial_test(failed.seed, **job.options)
-    return shrunk_text(job, failed, frame, EDITS, seconds=seconds, write_to=write_to)
+    return shrink_and_report(job, failed, frame, EDITS, seconds=seconds, write_to=write_to)
 
 
 def trial_test(

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from minikafka.sim.simulation import BrokerHost, Simulation
 
 
-def _victim(simulation: Simulation, draws: Random) -> BrokerHost | None:
+def _pick_running_broker(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a random broker that is up and count its fault, or return None if all are down."""
     up = [broker for broker in simulation.brokers if broker.up]
     if not up:
@@ -27,7 +27,7 @@ def _victim(simulation: Simulation, draws: Random) -> BrokerHost | None:
     return draws.choice(up)
 
 
-def to_take_down(
+def pick_broker_to_take_down(
     simulation: Simulation, draws: Random, among: Container[int] | None = None
 ) -> BrokerHost | None:
     """Return a broker to take down, or None if `down_at_once` brokers are down or paused.
@@ -36,29 +36,29 @@ def to_take_down(
         among: the ids to choose from; None for all brokers.
     """
     now_ns = simulation.loop.now_ns
-    well = [
+    healthy = [
         broker
         for broker in simulation.brokers
         if broker.up and broker.host.incarnation.stalled_until_ns <= now_ns
     ]
-    if len(simulation.brokers) - len(well) >= simulation.down_at_once:
+    if len(simulation.brokers) - len(healthy) >= simulation.down_at_once:
         return None
-    found = [broker for broker in well if among is None or broker.id in among]
-    return draws.choice(found) if found else None
+    candidates = [broker for broker in healthy if among is None or broker.id in among]
+    return draws.choice(candidates) if candidates else None
 
 
-def _other_host(simulation: Simulation, draws: Random, name: str) -> str:
+def _pick_other_host(simulation: Simulation, draws: Random, name: str) -> str:
     names = [other for other in simulation.network.hosts if other not in (name, "driver")]
     return names[draws.randrange(len(names))] if names else name
 
 
 async def partition(simulation: Simulation, draws: Random) -> None:
     """Cut the link between a broker and another host, one way or both, for 0.5-10 seconds."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is None:
         return
     name = broker.host.name
-    other = _other_host(simulation, draws, name)
+    other = _pick_other_host(simulation, draws, name)
     pair = (name, other) if draws.random() < 0.5 else (other, name)
     simulation.network.partition(*pair, oneway=draws.random() < 0.4)
     await asyncio.sleep(draws.uniform(0.5, 10))
@@ -67,7 +67,7 @@ async def partition(simulation: Simulation, draws: Random) -> None:
 
 async def isolate(simulation: Simulation, draws: Random) -> None:
     """Cut a broker off from all other brokers; clients still reach it."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is None:
         return
     others = [other.host.name for other in simulation.brokers if other is not broker]
@@ -82,9 +82,11 @@ async def isolate(simulation: Simulation, draws: Random) -> None:
 
 async def reset(simulation: Simulation, draws: Random) -> None:
     """Reset all connections between a broker and one other host."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is not None:
-        simulation.network.reset(broker.host, _other_host(simulation, draws, broker.host.name))
+        simulation.network.reset(
+            broker.host, _pick_other_host(simulation, draws, broker.host.name)
+        )
 
 
 async def restart_after(broker: BrokerHost, delay_s: float) -> None:
@@ -107,12 +109,12 @@ async def crash_for_a_while(
 
 async def kill(simulation: Simulation, draws: Random) -> None:
     """Kill a broker's process and restart it within 5 seconds. Written data survives."""
-    await crash_for_a_while(simulation, draws, to_take_down(simulation, draws))
+    await crash_for_a_while(simulation, draws, pick_broker_to_take_down(simulation, draws))
 
 
 async def controlled_restart(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, if the cluster permits it, and start it again."""
-    broker = to_take_down(simulation, draws)
+    broker = pick_broker_to_take_down(simulation, draws)
     if broker is None or not broker.running:
         return
     simulation.faults += 1
@@ -122,17 +124,19 @@ async def controlled_restart(simulation: Simulation, draws: Random) -> None:
 
 async def power_loss(simulation: Simulation, draws: Random) -> None:
     """Cut the power of a broker's machine: it loses unflushed data, and peers get no reset."""
-    await crash_for_a_while(simulation, draws, to_take_down(simulation, draws), "power")
+    await crash_for_a_while(
+        simulation, draws, pick_broker_to_take_down(simulation, draws), "power"
+    )
 
 
 async def pause(simulation: Simulation, draws: Random) -> None:
     """Pause a broker or a client for up to 8 seconds."""
-    broker = to_take_down(simulation, draws)
+    broker = pick_broker_to_take_down(simulation, draws)
     if broker is None:
         return
     host = broker.host
     if draws.random() < 0.25:
-        other = simulation.host(_other_host(simulation, draws, host.name))
+        other = simulation.host(_pick_other_host(simulation, draws, host.name))
         host = other if other.up else host
     if host.incarnation.stalled_until_ns <= simulation.loop.now_ns:
         simulation.faults += 1
@@ -141,11 +145,11 @@ async def pause(simulation: Simulation, draws: Random) -> None:
 
 async def slow_link(simulation: Simulation, draws: Random) -> None:
     """Make the link between a broker and another host slow, and in half of the cases lossy."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is None:
         return
     name = broker.host.name
-    other = _other_host(simulation, draws, name)
+    other = _pick_other_host(simulation, draws, name)
     slowest = draws.uniform(0.02, 1.0)
     loss = 0.05 if draws.random() < 0.5 else 0.0
     simulation.network.set_link(name, other, latency=(0.01, slowest), loss=loss)
@@ -156,7 +160,7 @@ async def slow_link(simulation: Simulation, draws: Random) -> None:
 
 async def refuse(simulation: Simulation, draws: Random) -> None:
     """Refuse new connections to a broker for a while."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is not None:
         simulation.network.refuse(broker.host.name)
         await asyncio.sleep(draws.uniform(0.5, 8))
@@ -165,7 +169,7 @@ async def refuse(simulation: Simulation, draws: Random) -> None:
 
 async def clock_skew(simulation: Simulation, draws: Random) -> None:
     """Set a broker's wall clock ahead or back by a minute or by a year."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is not None:
         broker.clock_skew(draws.choice((-1, 1)) * draws.choice((60.0, 31_536_000.0)))
         await asyncio.sleep(draws.uniform(1, 10))
@@ -174,7 +178,7 @@ async def clock_skew(simulation: Simulation, draws: Random) -> None:
 
 async def slow_disk(simulation: Simulation, draws: Random) -> None:
     """Make each fsync of a broker take up to half a second."""
-    broker = _victim(simulation, draws)
+    broker = _pick_running_broker(simulation, draws)
     if broker is not None:
         broker.disk.slow_fsync(0.001, draws.uniform(0.01, 0.5))
         await asyncio.sleep(draws.uniform(1, 10))
@@ -183,7 +187,7 @@ async def slow_disk(simulation: Simulation, draws: Random) -> None:
 
 async def disk_error(simulation: Simulation, draws: Random) -> None:
     """Make a broker's next write fail. The broker halts and is restarted."""
-    broker = to_take_down(simulation, draws)
+    broker = pick_broker_to_take_down(simulation, draws)
     if broker is None:
         return
     simulation.faults += 1

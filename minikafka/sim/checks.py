@@ -27,25 +27,25 @@ def no_acked_lost(simulation: Simulation) -> str | None:
 
     Compacted topics are left out, because compaction removes records.
     """
-    for topic in _topics(simulation):
+    for topic in _topic_names(simulation):
         if image_of(simulation.cluster).topic_config(topic).compacted:
             continue
-        found = {
+        stored_values = {
             (r.partition, r.offset): r.value
             for r in simulation.records(topic, isolation="read_uncommitted")
         }
-        models = _models(simulation, topic)
+        models = _partition_models(simulation, topic)
         starts = _log_starts(simulation, topic)
         for record in simulation.acked(topic):
-            place = (record.partition, record.offset)
+            position = (record.partition, record.offset)
             if record.offset < starts[record.partition]:
                 continue  # retention, or DeleteRecords
             partition = models.get(record.partition)
             may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
-            if found.get(place) != record.value and not may_have_lost:
-                there = "another record" if place in found else "no record"
+            if stored_values.get(position) != record.value and not may_have_lost:
+                there = "another record" if position in stored_values else "no record"
                 return Problem(
-                    f"{topic}-{place[0]} has {there} at offset {place[1]}, where brokers "
+                    f"{topic}-{position[0]} has {there} at offset {position[1]}, where brokers "
                     f"acknowledged {record}",
                     TopicPartition(topic, record.partition),
                     record.offset,
@@ -55,7 +55,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
 
 def no_duplicates(simulation: Simulation) -> str | None:
     """Check that no two records of a partition have the same key, value and timestamp."""
-    for topic in _topics(simulation):
+    for topic in _topic_names(simulation):
         seen: dict[object, int] = {}
         for record in simulation.records(topic, isolation="read_uncommitted"):
             identity = (record.partition, record.key, record.value, record.timestamp_ms)
@@ -72,7 +72,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
     Gaps are allowed in compacted topics and for transaction markers, and where a user has given
     up damaged records.
     """
-    for topic in _topics(simulation):
+    for topic in _topic_names(simulation):
         last: dict[int, int] = {}
         compacted = image_of(simulation.cluster).topic_config(topic).compacted
         for record in simulation.records(topic, isolation="read_uncommitted"):
@@ -80,20 +80,24 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
             last[record.partition] = record.offset
             gap = range(before + 1, record.offset)
             if record.offset <= before or (gap and not compacted):
-                if gap and set(gap) <= _without_records(simulation, topic, record.partition):
+                if gap and set(gap) <= _offsets_without_records(
+                    simulation, topic, record.partition
+                ):
                     continue
                 text = f"{topic}-{record.partition}: offset {record.offset} follows {before}"
                 return Problem(text, TopicPartition(topic, record.partition), record.offset)
         promised: dict[tuple[int, int], object] = {}
-        models = _models(simulation, topic)
+        models = _partition_models(simulation, topic)
         for record in simulation.acked(topic):
-            place = (record.partition, record.offset)
+            position = (record.partition, record.offset)
             partition = models.get(record.partition)
             may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
             identity = (record.key, record.value, record.timestamp_ms)
-            known = promised.setdefault(place, identity)
+            known = promised.setdefault(position, identity)
             if known != identity and not may_have_lost:
-                text = f"{topic}-{place[0]}: brokers acknowledged two records at {place[1]}"
+                text = (
+                    f"{topic}-{position[0]}: brokers acknowledged two records at {position[1]}"
+                )
                 return Problem(text, TopicPartition(topic, record.partition), record.offset)
     return None
 
@@ -101,8 +105,8 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
 def replicas_agree(simulation: Simulation) -> str | None:
     """Check that all running replicas of each partition hold the same bytes (rule R21)."""
     cluster = simulation.cluster
-    for topic in _topics(simulation):
-        for state in _states(simulation, topic):
+    for topic in _topic_names(simulation):
+        for state in _partition_states(simulation, topic):
             logs = {
                 broker: cluster.log_bytes(broker, topic, state.partition)
                 for broker in state.replica_states
@@ -116,22 +120,22 @@ def replicas_agree(simulation: Simulation) -> str | None:
     return None
 
 
-def _topics(simulation: Simulation) -> list[str]:
+def _topic_names(simulation: Simulation) -> list[str]:
     image = simulation.invariants.model.image
     return [] if image is None else sorted(image.topics)
 
 
-def _without_records(simulation: Simulation, topic: str, index: int) -> set[int]:
+def _offsets_without_records(simulation: Simulation, topic: str, index: int) -> set[int]:
     """Return the offsets of a partition that have a transaction marker, or were given up."""
     leader = simulation.cluster.describe(topic, index).leader
     if leader is None:
         return set()
-    found = split_batches(memoryview(simulation.cluster.log_bytes(leader, topic, index)))
-    lost = [range(*each) for each in _models(simulation, topic)[index].given_up]
-    return {batch.base_offset for batch in found if batch.is_control}.union(*lost)
+    batches = split_batches(memoryview(simulation.cluster.log_bytes(leader, topic, index)))
+    lost = [range(*bounds) for bounds in _partition_models(simulation, topic)[index].given_up]
+    return {batch.base_offset for batch in batches if batch.is_control}.union(*lost)
 
 
-def _models(simulation: Simulation, topic: str) -> dict[int, PartitionModel]:
+def _partition_models(simulation: Simulation, topic: str) -> dict[int, PartitionModel]:
     """Return the model of each partition of a topic, by partition number."""
     model = simulation.invariants.model
     assert model.image is not None
@@ -147,11 +151,11 @@ def _log_starts(simulation: Simulation, topic: str) -> list[int]:
     """Return the first offset of each partition's log."""
     return [
         max((replica.log_start_offset for replica in state.replica_states.values()), default=0)
-        for state in _states(simulation, topic)
+        for state in _partition_states(simulation, topic)
     ]
 
 
-def _states(simulation: Simulation, topic: str) -> list[PartitionState]:
+def _partition_states(simulation: Simulation, topic: str) -> list[PartitionState]:
     image = simulation.invariants.model.image
     assert image is not None
     count = len(image.topics[topic].partitions)

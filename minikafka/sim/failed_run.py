@@ -54,7 +54,9 @@ class FailedRun:
             status = simulation.cluster.status()
         except Exception as error:  # noqa: BLE001 - the failure itself must be shown anyway
             status = f"the state of the cluster is unknown: {error!r}"
-        self.details = printable(f"{status}\ntasks that wait:\n{simulation.loop.pending()}")
+        self.details = printable(
+            f"{status}\ntasks that wait:\n{simulation.loop.format_pending_tasks()}"
+        )
 
     def sentence(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
@@ -66,7 +68,7 @@ class FailedRun:
 
     def text(self, error: BaseException) -> str:
         """Return the sentence of an error, or its traceback, and then the story."""
-        heading = self.sentence(error) if isinstance(error, Violation) else _described(error)
+        heading = self.sentence(error) if isinstance(error, Violation) else _format_error(error)
         return printable("\n".join([heading, "", *self.story(error)]).rstrip())
 
     def story(self, error: BaseException) -> list[str]:
@@ -75,8 +77,10 @@ class FailedRun:
             return self._story_of_scenario(error)
         ending = [printable(f"{error.name}: {error.text}").partition("\n")[0]]
         if error.name not in _STANDSTILLS:
-            return self._story(error.subject, ending)
-        return self._story(error.subject, [*self._reasons(), *ending], stands_still=True)
+            return self._build_story(error.subject, ending)
+        return self._build_story(
+            error.subject, [*self._standstill_reasons(), *ending], stands_still=True
+        )
 
     def _story_of_scenario(self, error: BaseException) -> list[str]:
         """Return the story of a lost record, or of the cluster if no record was lost."""
@@ -84,11 +88,11 @@ class FailedRun:
         lost = None if isinstance(error, (SimError, TimeoutError)) else lost_record(steps)
         if lost is not None:
             text = f"{lost.partition}@{lost.start} was acknowledged (acks={lost.text}), and is gone"
-            return self._story(Subject(lost.partition, lost.start), [text])
+            return self._build_story(Subject(lost.partition, lost.start), [text])
         is_explained = any(line in str(error) for line in self._standstill)
-        return self._story(Subject(), [] if is_explained else self._reasons())
+        return self._build_story(Subject(), [] if is_explained else self._standstill_reasons())
 
-    def _reasons(self) -> list[str]:
+    def _standstill_reasons(self) -> list[str]:
         """Return why the cluster is stuck, except for broker faults that the story shows."""
         in_story = [f"broker {broker} " for broker in self._down if self.recorder is not None]
         reasons = [
@@ -98,25 +102,27 @@ class FailedRun:
         ]
         return reasons[:_REASONS_MAX]
 
-    def _story(
+    def _build_story(
         self, subject: Subject, ending: list[str], *, stands_still: bool = False
     ) -> list[str]:
         steps = () if self.recorder is None else self.recorder.steps
         down = self._down if stands_still else ()
-        return story(steps, subject, ending, down=down, names=dict(self._names(subject)))
+        return story(steps, subject, ending, down=down, names=dict(self._record_names(subject)))
 
-    def _names(self, subject: Subject) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
+    def _record_names(
+        self, subject: Subject
+    ) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
         """Yield the value of the subject's record as its name, if the value is short text."""
         partition = subject.partition
         if partition is None or subject.offset < 0:
             return
-        for value in self._values(partition, subject.offset):
+        for value in self._values_at(partition, subject.offset):
             name = value.decode(errors="replace")
             if name.isprintable() and 0 < len(name) <= _NAME_MAX:
                 yield (partition, subject.offset), name
                 return
 
-    def _values(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
+    def _values_at(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
         """Yield the values at an offset: first acknowledged ones, then those in broker logs."""
         for record in self.simulation.acked(partition.topic, acks=1):
             if (record.partition, record.offset) == (partition.partition, offset):
@@ -125,21 +131,24 @@ class FailedRun:
             if expected.name != str(partition) or expected.internal:
                 continue
             for log in [chain.log for chain in expected.chains.values()]:
-                yield from _value_in(log, offset)
+                yield from _read_value_at(log, offset)
 
 
-def _value_in(log: PartitionLog, offset: Offset) -> list[bytes]:
+def _read_value_at(log: PartitionLog, offset: Offset) -> list[bytes]:
     """Return the value at an offset; nothing if the log lacks it or cannot read it."""
     if not log.log_start_offset <= offset < log.log_end_offset:
         return []
     try:
-        found = log.read(offset, 1, log.log_end_offset, at_least_one=True).batches
+        batches = log.read(offset, 1, log.log_end_offset, at_least_one=True).batches
         records = [
-            each for batch in found if not batch.is_control for each in decode_records(batch)
+            record
+            for batch in batches
+            if not batch.is_control
+            for record in decode_records(batch)
         ]
     except KafkaError:
         return []
-    return [bytes(each.value or b"") for each in records if each.offset == offset]
+    return [bytes(record.value or b"") for record in records if record.offset == offset]
 
 
 def error_sentence(error: BaseException) -> str:
@@ -150,14 +159,16 @@ def error_sentence(error: BaseException) -> str:
     return f"{type(error).__name__}: {first}" if first else type(error).__name__
 
 
-def _described(error: BaseException) -> str:
+def _format_error(error: BaseException) -> str:
     """Return the text of an error of the simulator, or the traceback of any other error."""
     if isinstance(error, SimError) and error.__cause__ is None:
         return f"{type(error).__name__}: {error}"
-    return "".join(traceback.format_exception(type(error), error, _own_frames(error))).rstrip()
+    return "".join(
+        traceback.format_exception(type(error), error, _strip_simulator_frames(error))
+    ).rstrip()
 
 
-def _own_frames(error: BaseException) -> TracebackType | None:
+def _strip_simulator_frames(error: BaseException) -> TracebackType | None:
     """Return the traceback without the simulator's frames that called the scenario."""
     first = error.__traceback__
     while first is not None and first.tb_frame.f_code.co_filename.endswith(_CALLERS):

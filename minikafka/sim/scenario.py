@@ -127,14 +127,16 @@ class Result:
         """
         if self.recorder is None:
             raise ValueError("a run with keep_trace=False has no picture")
-        from minikafka.sim.picture.run_picture import run_picture
+        from minikafka.sim.picture.run_picture import render_run_picture
 
         heading = title or f"Seed {self.outcome.seed}"
         record = None
         if isinstance(self.error, Violation) and self.error.subject.offset >= 0:
             subject = self.error.subject
             record = None if subject.partition is None else (subject.partition, subject.offset)
-        return run_picture(self.recorder.steps, heading, text=self.sentence, record=record)
+        return render_run_picture(
+            self.recorder.steps, heading, text=self.sentence, record=record
+        )
 
     @property
     def sentence(self) -> str:
@@ -168,9 +170,11 @@ def import_brokers() -> None:
         "core.wire.produce_codec",
     ):
         import_module(f"minikafka.{name}")
-    for found in walk_packages(broker.__path__, f"{broker.__name__}."):
-        if ".net.http" not in found.name:  # no broker uses it, and aiohttp takes long to import
-            import_module(found.name)
+    for module in walk_packages(broker.__path__, f"{broker.__name__}."):
+        if (
+            ".net.http" not in module.name
+        ):  # no broker uses it, and aiohttp takes long to import
+            import_module(module.name)
 
 
 @lru_cache(maxsize=1)
@@ -183,11 +187,11 @@ def prepare() -> None:
     preload(
         (key, version) for key, versions in _PRELOADED_VERSIONS.items() for version in versions
     )
-    run(_nothing, seed="warm-up", topics={"warm-up": 1}, keep_trace=False)
-    _versions()
+    run(_empty_scenario, seed="warm-up", topics={"warm-up": 1}, keep_trace=False)
+    _library_versions()
 
 
-async def _nothing(simulation: Simulation) -> None:
+async def _empty_scenario(simulation: Simulation) -> None:
     """Do nothing: the cluster starts and stops."""
 
 
@@ -233,7 +237,7 @@ def run(
         check_invariants: False does not check the brokers' own rules, which is faster. Stories and
             `Simulation.acked` then have no records.
     """
-    if scenario is not _nothing:
+    if scenario is not _empty_scenario:
         prepare()
     new = partial(Simulation, brokers=brokers, config=config, racks=racks, voters=voters)
     new = partial(new, defaults=defaults, version=version, check_invariants=check_invariants)
@@ -241,15 +245,17 @@ def run(
     async def main(made: list[FailedRun]) -> Any:
         simulation = new(cast("SimLoop", asyncio.get_running_loop()))
         simulation.random_faults = random_faults
-        made.append(FailedRun(simulation, _recorder(simulation) if keep_trace else None))
-        await _start(simulation, topics or {}, replication_factor)
-        return await _to_its_end(scenario, simulation)
+        made.append(FailedRun(simulation, _create_recorder(simulation) if keep_trace else None))
+        await _start_cluster(simulation, topics or {}, replication_factor)
+        return await _run_and_shut_down(scenario, simulation)
 
-    with _planted(mutate):
-        return _result(main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
+    with _planted_bug_context(mutate):
+        return _simulate_to_result(
+            main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s
+        )
 
 
-def _result(
+def _simulate_to_result(
     main: Callable[[list[FailedRun]], Coroutine[Any, Any, Any]], **options: Any
 ) -> Result:
     """Simulate `main`, which adds its run to the list as soon as the cluster exists."""
@@ -263,35 +269,35 @@ def _result(
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)
 
 
-async def _to_its_end(scenario: Scenario, simulation: Simulation) -> Any:
+async def _run_and_shut_down(scenario: Scenario, simulation: Simulation) -> Any:
     """Return the value of the scenario, after the simulation has ended."""
-    value = await _begun(scenario, simulation)
+    value = await _call_scenario(scenario, simulation)
     await simulation.end()
     return value
 
 
-def _planted(bug: str | None) -> AbstractContextManager[None]:
+def _planted_bug_context(bug: str | None) -> AbstractContextManager[None]:
     """Return the context in which the brokers have a planted bug, if one is named."""
     return nullcontext() if bug is None else import_module(ABOVE_SIM["mutated"]).mutated(bug)
 
 
-def _begun(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:
+def _call_scenario(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:
     """Call the scenario.
 
     Raises:
         TypeError: the scenario is not a coroutine function.
     """
-    found = scenario(simulation) if callable(scenario) else scenario
-    if not (callable(scenario) and isawaitable(found)):
+    awaitable = scenario(simulation) if callable(scenario) else scenario
+    if not (callable(scenario) and isawaitable(awaitable)):
         raise TypeError(f"the scenario must be an `async def` function, not {scenario!r}")
-    return found
+    return awaitable
 
 
-def _recorder(simulation: Simulation) -> ClusterRecorder:
+def _create_recorder(simulation: Simulation) -> ClusterRecorder:
     return ClusterRecorder(simulation.loop, simulation.invariants)
 
 
-async def _start(
+async def _start_cluster(
     simulation: Simulation, topics: Mapping[str, int], replication_factor: int | None
 ) -> None:
     """Start the cluster and create the first topics."""
@@ -335,7 +341,7 @@ def run_scenario(
         text=result.text(),
         sentence=result.sentence,
         details=result.details if trace_file is not None else "",
-        versions=_versions(),
+        versions=_library_versions(),
         situations=result.outcome.situations,
     )
 
@@ -344,15 +350,15 @@ _version = lru_cache(installed_version)
 """Cached, because it reads a file of the package, which takes milliseconds."""
 
 
-def _versions() -> dict[str, str]:
+def _library_versions() -> dict[str, str]:
     """Return the versions that a replay needs: of Python and of the loaded libraries."""
     # The metadata of an editable installation keeps the version that it was installed with.
     own = sys.modules["minikafka"].__version__
-    found = {"python": platform.python_version(), "minikafka": own}
+    versions = {"python": platform.python_version(), "minikafka": own}
     for name in ("aiokafka", "aiohttp"):
         if name in sys.modules:
             try:
-                found[name] = _version(name)
+                versions[name] = _version(name)
             except PackageNotFoundError:
                 continue
-    return found
+    return versions

@@ -30,7 +30,7 @@ NS_PER_MS = 1_000_000
 _FIRST_PORT = 9092
 
 
-def _ports(configured: list[int]) -> list[int]:
+def _assign_ports(configured: list[int]) -> list[int]:
     """Return the client ports, with a free port for each 0, and then the inter-broker port."""
     free = (port for port in count(_FIRST_PORT) if port not in configured)
     return [*(port or next(free) for port in configured), next(free)]
@@ -194,9 +194,11 @@ class SimHosting:
     def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
         """Return the listeners with an unused port for port 0, and add their ports to `ports`."""
         free = (port for port in count(_FIRST_PORT) if port not in self.ports)
-        found = tuple(replace(each, port=each.port or next(free)) for each in listeners)
-        self.ports += [each.port for each in found if each.port not in self.ports]
-        return found
+        bound = tuple(
+            replace(listener, port=listener.port or next(free)) for listener in listeners
+        )
+        self.ports += [listener.port for listener in bound if listener.port not in self.ports]
+        return bound
 
     def balance(
         self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
@@ -204,7 +206,7 @@ class SimHosting:
         """Add the host `load-balancer`; see `Hosting.balance`."""
         network = self._loop.network
 
-        def target() -> tuple[str, int] | None:
+        def pick_broker_address() -> tuple[str, int] | None:
             for node in filter(None, (choose() for _ in self.machines)):
                 machine = self.host(node.node_id)
                 if not machine.incarnation.drops_connects:
@@ -212,7 +214,7 @@ class SimHosting:
             return None
 
         host = network.host("load-balancer")
-        network.balanced[host.ip, _FIRST_PORT] = target
+        network.balanced[host.ip, _FIRST_PORT] = pick_broker_address
         return f"{host.name}:{_FIRST_PORT}"
 
     def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
@@ -232,18 +234,18 @@ class SimHosting:
                 loop.at_ns(loop.now_ns, host.exit, str(error))
 
         if not self.ports:
-            self.ports += _ports([each.port for each in listeners.first])
+            self.ports += _assign_ports([listener.port for listener in listeners.first])
         *ports, broker_port = self.ports[: len(listeners.first) + 1]
         return BrokerLocation(
             listeners=tuple(
                 ClientListener(
                     host.name,
                     port,
-                    name=each.name,
-                    protocol=each.protocol,
-                    is_advertised=each.is_advertised,
+                    name=listener.name,
+                    protocol=listener.protocol,
+                    is_advertised=listener.is_advertised,
                 )
-                for each, port in zip(listeners.first, ports, strict=True)
+                for listener, port in zip(listeners.first, ports, strict=True)
             ),
             broker_port=broker_port,
             network=Network(loop, "tcp", self._addresses),

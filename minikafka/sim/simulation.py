@@ -34,16 +34,16 @@ from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.sim_network import SimNetwork
 from minikafka.sim.logins import Logins
-from minikafka.sim.model.log_chains import sound_ends
+from minikafka.sim.model.log_chains import intact_end_offsets
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.answer_rules import Acked
-from minikafka.sim.rules.convergence import unmet
+from minikafka.sim.rules.convergence import first_unmet_rule
 from minikafka.sim.rules.invariant_observer import InvariantObserver
 from minikafka.sim.rules.invariants import Answer, Invariants, Violation
 from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.rules.wire_order import WireOrder
 from minikafka.sim.sim_hosting import SimHosting
-from minikafka.sim.stories.standstill import standstill
+from minikafka.sim.stories.standstill import explain_standstill
 
 assert ALL_RULES, "their import registers them"
 
@@ -79,7 +79,7 @@ class BrokerHost:
             await brokers_of(self._simulation.cluster).start_node(self.id)
         except Exception as error:
             if self.up:
-                self._unstarted = _named(error)
+                self._unstarted = _format_error(error)
                 self.host.network.publish(FailedStart(self.id, self._unstarted))
             raise
         self._booted = number
@@ -127,7 +127,7 @@ class BrokerHost:
         incarnation = self.host.incarnation
         simulation = self._simulation
         self.host.network.publish(Stop(self.id))
-        stopping = simulation.loop.create_task(self._leave())
+        stopping = simulation.loop.create_task(self._shut_down_broker())
         try:
             await simulation.wait_until(
                 lambda: stopping.done() or not incarnation.alive, _SHUT_DOWN_S
@@ -139,7 +139,7 @@ class BrokerHost:
 
     shut_down = stop
 
-    async def _leave(self) -> None:
+    async def _shut_down_broker(self) -> None:
         await brokers_of(self._simulation.cluster).running_node(self.id).shut_down()
 
     def replace_disk(self) -> None:
@@ -152,7 +152,7 @@ class BrokerHost:
         """
         if self.up:
             raise SimError(f"{self.host.name} is up: crash it first")
-        self._simulation.invariants.model.disk_replaced(self.id)
+        self._simulation.invariants.model.on_disk_replaced(self.id)
         self._simulation.hosting.empty_disk(self.id)
 
     def restart(
@@ -268,7 +268,7 @@ class Simulation:
         self.config = dict(config or {})
         self.topics: dict[str, int] = {}
         self.invariants = Invariants(self.violated)
-        self.invariants.on_answer.append(self._note_answer)
+        self.invariants.on_answer.append(self._record_acked)
         self.hosting = SimHosting(
             loop,
             lambda broker: (
@@ -292,11 +292,11 @@ class Simulation:
         )
         if check_invariants:
             order = WireOrder(self.violated, ports=self.hosting.ports)
-            loop.network.taps.append(order.wrote)
-            loop.network.connection_taps.append(order.connected)
+            loop.network.taps.append(order.on_write)
+            loop.network.connection_taps.append(order.on_connect)
         self._brokers = {broker: BrokerHost(self, broker) for broker in self.cluster.brokers}
         for broker in self._brokers.values():
-            self._watch(broker)
+            self._register_broker(broker)
         self._acked = Acked()
         self._chaos: list[asyncio.Task[None]] = []
         self._called: list[asyncio.Task[None]] = []
@@ -345,23 +345,23 @@ class Simulation:
         """
         broker = await self.cluster.add_broker(rack)
         added = self._brokers[broker] = BrokerHost(self, broker)
-        self._watch(added)
+        self._register_broker(added)
         return added
 
     def host(self, name: str) -> Host:
         """Return the host of this name, for clients and applications. Creates it if necessary."""
         return self.loop.network.host(name)
 
-    def _watch(self, broker: BrokerHost) -> None:
+    def _register_broker(self, broker: BrokerHost) -> None:
         self.hosting.machines[broker.id] = broker
-        broker.host.on_crash.append(lambda: self._crashed(broker))
+        broker.host.on_crash.append(lambda: self._on_broker_crash(broker))
         broker.host.program = broker.boot
         self.invariants.model.files[broker.id] = broker.disk
-        broker.disk.on_loss = lambda: self.invariants.model.disk_changed(
-            broker.id, sound_ends(broker.disk)
+        broker.disk.on_loss = lambda: self.invariants.model.on_disk_changed(
+            broker.id, intact_end_offsets(broker.disk)
         )
 
-    def _crashed(self, broker: BrokerHost) -> None:
+    def _on_broker_crash(self, broker: BrokerHost) -> None:
         how = "was killed" if broker.host.powered else "lost power"
         if broker.id in self.hosting.halts:
             how = "halted, because its disk failed"
@@ -392,20 +392,20 @@ class Simulation:
             TimeoutError: `predicate()` was still false; the message names what does not work.
         """
         attempts = Attempts(
-            predicate_condition(predicate), timeout, self.loop.time, self._waiting
+            predicate_condition(predicate), timeout, self.loop.time, self._format_standstill
         )
         while not attempts.succeeded():
             await self.sleep(_UNTIL_RECHECK_S)
 
     until = wait_until
 
-    def _waiting(self) -> str:
+    def _format_standstill(self) -> str:
         return "\n".join(f"  {line}" for line in self.standstill())
 
     def standstill(self) -> list[str]:
         """Return what keeps the cluster from working now, a line each."""
         troubles = {broker.id: broker.trouble for broker in self.brokers}
-        return standstill(troubles, self.invariants.model, self.hosting.cuts())
+        return explain_standstill(troubles, self.invariants.model, self.hosting.cuts())
 
     # --- records and checks ------------------------------------------------------------------
 
@@ -424,7 +424,7 @@ class Simulation:
         self.loop.trace.record(self.loop.now_ns, "violation", f"{name} {text}")
         self.loop.fail(Violation(name, text, subject))
 
-    def _note_answer(self, answer: Answer) -> None:
+    def _record_acked(self, answer: Answer) -> None:
         if answer.api_key == ApiKey.PRODUCE and answer.response is not None:
             self._acked.record(answer)
 
@@ -441,7 +441,9 @@ class Simulation:
         if known is None:
             return []
         topic_id = known.topic_id
-        return self._cached((topic, acks), lambda: self._acked.records(topic, topic_id, acks))
+        return self._read_cached(
+            (topic, acks), lambda: self._acked.records(topic, topic_id, acks)
+        )
 
     def records(self, topic: str, *, isolation: Isolation = "read_committed") -> list[Record]:
         """Return the records that a consumer can read now, ordered by partition and offset.
@@ -455,11 +457,11 @@ class Simulation:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
         """
-        return self._cached(
+        return self._read_cached(
             (topic, isolation), lambda: self.cluster.records(topic, isolation=isolation)
         )
 
-    def _cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
+    def _read_cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
         """Return the result of `read`. It is cached for the duration of one call of `check`."""
         if self._found is None:
             return read()
@@ -502,9 +504,9 @@ class Simulation:
             Violation: the cluster did not recover in time (rules L1, L2, L3, L4 and L8).
         """
         try:
-            await self.wait_until(lambda: unmet(self, core) is None, timeout)
+            await self.wait_until(lambda: first_unmet_rule(self, core) is None, timeout)
         except TimeoutError:
-            name, text = unmet(self, core) or ("L4", "met at last")
+            name, text = first_unmet_rule(self, core) or ("L4", "met at last")
             # The text carries its subject.
             subject = text.subject if isinstance(text, Problem) else None
             self.violated(name, f"{text}, after {timeout:g} s of waiting", subject)
@@ -527,7 +529,7 @@ class Simulation:
             if left:
                 self.violated("D3", f"{broker.host.name} left tasks behind: {left[0]!r}")
             for host, message, error in self.loop.unhandled:
-                if host == broker.host.name and not _is_halt(error):
+                if host == broker.host.name and not _is_disk_halt_error(error):
                     self.violated("D3", f"unhandled on {host}: {message}: {error!r}")
         await asyncio.sleep(0)  # a violation ends the run here
 
@@ -571,11 +573,11 @@ class Simulation:
                 failure.__cause__ = error
                 self.loop.fail(failure)
 
-        def begin() -> None:
+        def start_task() -> None:
             self._called.append(self.loop.create_task(call()))
 
         # Round to whole nanoseconds, so that a time copied from a run gives the same instant.
-        self.loop.call_at((round(seconds * NS) - 0.5) / NS, begin)
+        self.loop.call_at((round(seconds * NS) - 0.5) / NS, start_task)
 
     def chaos(
         self,
@@ -593,14 +595,16 @@ class Simulation:
             every: shortest and longest time between two faults, in virtual seconds.
             until: end of the faults, in virtual seconds since the start of the run.
         """
-        _check_chaos(kinds, every)
+        _check_chaos_arguments(kinds, every)
         if not self.random_faults:
             kinds = ()
-        task: asyncio.Task[None] = self.loop.create_task(self._cause(kinds, every, until))
+        task: asyncio.Task[None] = self.loop.create_task(
+            self._inject_random_faults(kinds, every, until)
+        )
         self._chaos.append(task)
         return task
 
-    async def _cause(
+    async def _inject_random_faults(
         self, kinds: Sequence[Callable[..., Any]], every: tuple[float, float], until: float
     ) -> None:
         draws = random.Random(f"{self.seed}:chaos-{len(self._chaos)}")  # noqa: S311 - reproducible
@@ -608,12 +612,12 @@ class Simulation:
         while kinds and (pause := draws.uniform(*every)) + self.now < until:
             await asyncio.sleep(pause)
             kind = kinds[draws.randrange(len(kinds))]
-            under_way.append(self.loop.create_task(self._fault(kind, draws)))
+            under_way.append(self.loop.create_task(self._fault_coroutine(kind, draws)))
         await asyncio.sleep(max(0.0, until - self.now))
         await cancel_and_wait(*under_way)
         self.calm()
 
-    def _fault(
+    def _fault_coroutine(
         self, kind: Callable[..., Any], draws: random.Random
     ) -> Coroutine[Any, Any, Any]:
         """Return the unstarted coroutine of one fault. `sim.reduction` records faults here."""
@@ -644,7 +648,7 @@ class Simulation:
             broker.disk.mend()
 
 
-def _check_chaos(kinds: Sequence[object], every: object) -> None:
+def _check_chaos_arguments(kinds: Sequence[object], every: object) -> None:
     for kind in kinds:
         if not callable(kind):
             given = repr(kind) if isinstance(kind, str) else f"a {type(kind).__name__}"
@@ -655,11 +659,11 @@ def _check_chaos(kinds: Sequence[object], every: object) -> None:
         raise TypeError(f"every must be two numbers such as (1, 6), not {every!r}")
 
 
-def _named(error: BaseException) -> str:
+def _format_error(error: BaseException) -> str:
     """Return type and message of an error in one line."""
     return " ".join(f"{type(error).__name__}: {error}".split())
 
 
-def _is_halt(error: BaseException | None) -> bool:
+def _is_disk_halt_error(error: BaseException | None) -> bool:
     """Return True if the error comes from a broker that halts because its disk failed."""
     return isinstance(error, KafkaError) and error.code == ErrorCode.KAFKA_STORAGE_ERROR

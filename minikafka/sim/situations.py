@@ -50,7 +50,7 @@ def named_situations(scenario: Callable[..., Any]) -> list[str]:
     ]
 
 
-def unreached(named: Iterable[str], runs: Iterable[Mapping[str, bool]]) -> list[str]:
+def unreached_situations(named: Iterable[str], runs: Iterable[Mapping[str, bool]]) -> list[str]:
     """Return the situations that no run has reached, in the order of their names in the test."""
     reached = dict.fromkeys(named, False)
     for run in runs:

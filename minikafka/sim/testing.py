@@ -22,7 +22,7 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
-from minikafka.sim.situations import named_situations, unreached
+from minikafka.sim.situations import named_situations, unreached_situations
 from minikafka.system import command_line
 
 
@@ -111,9 +111,11 @@ class SimTest:
             draw_seed(job, wanted[0] if failed is None else failed.seed, picture_file)
         if failed is not None:
             again = replay(job, failed, timeline_lines=timeline_lines)
-            message = self._message(failed, again, test_id)
-            raise SimTestFailed(message + self._shrunk(job, failed, shrink_s, write_to))
-        if seed is None and (missing := unreached(named_situations(self.scenario), runs)):
+            message = self._failure_message(failed, again, test_id)
+            raise SimTestFailed(message + self._shrink_failure(job, failed, shrink_s, write_to))
+        if seed is None and (
+            missing := unreached_situations(named_situations(self.scenario), runs)
+        ):
             raise SimTestFailed(
                 f"none of {len(runs)} runs reached: {', '.join(missing)}. "
                 "Run more seeds, or make the scenario reach it more often."
@@ -130,10 +132,10 @@ class SimTest:
             report = Report(seed, result.hash, result.violations, text=result.story())
             events = result.timeline(timeline_lines) if timeline_lines else ""
             again = Replay(report, identical=None, timeline=events)
-            result.error.add_note(self._message(report, again, test_id))
+            result.error.add_note(self._failure_message(report, again, test_id))
             raise result.error
 
-    def _shrunk(
+    def _shrink_failure(
         self, job: Job, failed: Report, seconds: float | None, write_to: str | None
     ) -> str:
         """Return text with the faults that a failure needs, or the option to find them."""
@@ -141,15 +143,15 @@ class SimTest:
             return ""
         if seconds is None:
             return "\n\nFor only the faults that it needs, add --sim-shrink."
-        from minikafka.sim.reduction.shrinking import shrunk_scenario
+        from minikafka.sim.reduction.shrinking import shrink_scenario
 
-        found = shrunk_scenario(
+        summary = shrink_scenario(
             job, failed, self.scenario, self.options, seconds=seconds, write_to=write_to
         )
-        return f"\n\n{found}"
+        return f"\n\n{summary}"
 
-    def _message(self, report: Report, again: Replay, test_id: str | None) -> str:
-        where = test_id or f"{self._file()}::{self.scenario.__qualname__}"
+    def _failure_message(self, report: Report, again: Replay, test_id: str | None) -> str:
+        where = test_id or f"{self._source_file()}::{self.scenario.__qualname__}"
         lines = [
             f"seed {report.seed}: {printable(report.verdict)}",
             f"replay with: pytest {command_line([where])} --sim-seed={report.seed}",
@@ -160,7 +162,7 @@ class SimTest:
         parts = ["\n".join(lines), again.report.text, again.timeline or hint]
         return "\n\n".join(filter(None, parts)).rstrip()
 
-    def _file(self) -> str:
+    def _source_file(self) -> str:
         return inspect.getsourcefile(self.scenario) or "?"
 
 
@@ -202,7 +204,7 @@ def test(
         TypeError: an argument has the wrong type.
         ValueError: there is no seed to run.
     """
-    chosen = _chosen_seeds(seeds)
+    chosen = _parse_seeds(seeds)
 
     def decorate(scenario: Scenario) -> Callable[[], None]:
         options = {
@@ -217,12 +219,12 @@ def test(
             "mutate": mutate,
             "random_faults": random_faults,
         }
-        return _as_function(scenario, SimTest(scenario, chosen, options))
+        return _make_test_function(scenario, SimTest(scenario, chosen, options))
 
     return decorate
 
 
-def _as_function(scenario: Scenario, simulation: SimTest) -> Callable[[], None]:
+def _make_test_function(scenario: Scenario, simulation: SimTest) -> Callable[[], None]:
     """Return a test function with the name of the scenario."""
 
     def run_all() -> None:
@@ -234,7 +236,7 @@ def _as_function(scenario: Scenario, simulation: SimTest) -> Callable[[], None]:
     return run_all
 
 
-def _chosen_seeds(seeds: object) -> Sequence[int]:
+def _parse_seeds(seeds: object) -> Sequence[int]:
     """Return the seeds to run.
 
     Raises:

@@ -10,7 +10,7 @@ import pytest
 from minikafka import AsyncCluster, sim
 from minikafka.cli import main
 from minikafka.http.server import HttpServer
-from minikafka.sim.stories.story import step_words
+from minikafka.sim.stories.story import describe_step
 
 
 async def connected(cluster, client, broker=1):
@@ -160,5 +160,5 @@ def test_disconnect_works_in_a_simulation_and_appears_in_its_story(how, word):
 
     result = sim.run(scenario, seed=1, brokers=2)
     assert result.error is None
-    words = [step_words(step) for step in result.recorder.steps]
+    words = [describe_step(step) for step in result.recorder.steps]
     assert f"the connections of shop to broker 1 were {word}" in words

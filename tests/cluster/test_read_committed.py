@@ -25,11 +25,11 @@ async def test_readers_of_committed_records_see_no_aborted_and_no_open_ones() ->
         # A client gets the records of one segment, and this producer's are from 1970.
         await cluster.create_topic("t", partitions=1, config={"segment.ms": 2**62})
         producer = OwnProducer(cluster.bootstrap_servers, "shop", ["t"], Random(1), V2)
-        await producer.begin(60_000)
+        await producer.init_producer_id(60_000)
         for value, commits in ((b"aborted", False), (b"committed", True)):
-            await producer.send(producer.make(PLACE, [value]))
+            await producer.send(producer.next_batch(PLACE, [value]))
             await producer.end(committed=commits)
-        await producer.send(producer.make(PLACE, [b"open"]))
+        await producer.send(producer.next_batch(PLACE, [b"open"]))
         await cluster.client().produce("t", 0, [b"behind"])
         everything = [b"aborted", b"committed", b"open", b"behind"]
         assert values(cluster.records("t")) == [b"committed"]

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.log.damage.damage_scan import valid_batches
-from minikafka.sim.rules.convergence import unrepaired
+from minikafka.sim.rules.convergence import check_disks_repaired
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import BrokerHost, Simulation
 from minikafka.system import delete_command
@@ -44,8 +44,8 @@ async def repaired(s: Simulation) -> list[bytes | None]:
     """Wait until no disk is damaged, and return what consumers get."""
     await s.converged()
     for _ in range(20):
-        await s.sleep(1 if unrepaired(s) else 0)
-    assert unrepaired(s) is None
+        await s.sleep(1 if check_disks_repaired(s) else 0)
+    assert check_disks_repaired(s) is None
     assert all(broker.host.incarnation.number <= 2 for broker in s.brokers)
     return [record.value for record in s.cluster.records("t")]
 
@@ -183,7 +183,7 @@ def test_repair_accepts_good_copies_of_adjacent_damaged_batches_with_different_e
         s.network.heal()
         await s.converged()
         await s.sleep(10)
-        assert unrepaired(s) is None
+        assert check_disks_repaired(s) is None
         await s.cluster.move_leader("t", 0, 2)
         return [record.value for record in s.cluster.records("t")]
 
@@ -196,7 +196,7 @@ def test_follower_with_a_hole_and_missing_records_rejoins_the_isr() -> None:
     async def scenario(s: Simulation) -> list[bytes | None]:
         follower, leader = await stopped(s, [2, 3])
         follower.disk.rot(FILE, 3000, 0)
-        s.invariants.model.disk_restored(follower.id)
+        s.invariants.model.on_disk_restored(follower.id)
         follower.disk.put("t-0/missing-records", b"t-0 has other files")
         await leader.reboot()
         await s.until(lambda: s.cluster.leader("t", 0) == leader.id)

@@ -25,13 +25,13 @@ async def two_transactions(s: Simulation, version: int) -> tuple[ErrorCode, str]
         What the late end is answered, and how the abort went.
     """
     producer = OwnProducer(s.bootstrap, "shop", ["t"], Random(1), version)
-    await producer.begin(60_000)
-    await producer.send(producer.make(TopicPartition("t", 0), [b"first"]))
+    await producer.init_producer_id(60_000)
+    await producer.send(producer.next_batch(TopicPartition("t", 0), [b"first"]))
     asked = await producer.end(committed=True)
-    await producer.send(producer.make(TopicPartition("t", 0), [b"second"]))
-    code = await producer.ask_again(asked)
+    await producer.send(producer.next_batch(TopicPartition("t", 0), [b"second"]))
+    code = await producer.resend_end_txn(asked)
     try:
-        await producer.send(producer.make(TopicPartition("t", 1), [b"third"]))
+        await producer.send(producer.next_batch(TopicPartition("t", 1), [b"third"]))
         await producer.end(committed=False)
     except (KafkaError, ConnectionLost) as error:
         return code, repr(error)

@@ -30,7 +30,7 @@ async def stopped_without(
     names = [name for name in broker.disk.list("t-0/") if name.endswith(".log")]
     for index in files:
         broker.disk.lose(names[index])
-    s.invariants.model.disk_damaged(broker.id)
+    s.invariants.model.on_disk_damaged(broker.id)
     return broker
 
 

@@ -100,10 +100,10 @@ class Watch:
 async def shop(s: Simulation, version: int) -> None:
     """Commit one transaction in both partitions, and another one."""
     producer = OwnProducer(s.bootstrap, "shop", ["t"], Random(1), version)
-    await producer.begin(60_000)
+    await producer.init_producer_id(60_000)
     for values in ([b"first"], [b"second"]):
         for place in PLACES:
-            await producer.send(producer.make(place, values))
+            await producer.send(producer.next_batch(place, values))
         await producer.end(committed=True)
     await producer.close()
 
@@ -123,7 +123,9 @@ def test_transaction_commits_despite_a_broker_crash_at_each_step_of_the_commit(
         assert watch.hit
         await s.until(lambda: all(broker.running for broker in s.brokers))
         await s.converged()
-        await s.until(lambda: s.invariants.model.transactions.undecided() is None)
+        await s.until(
+            lambda: s.invariants.model.transactions.first_unfinished_transaction() is None
+        )
         found = []
         for topic, index in PLACES:
             leader = s.cluster.leader(topic, index)

@@ -79,18 +79,22 @@ def _patches(rule: str) -> list[tuple[Any, str, Any]]:
     if rule == "L9":
         return [(convergence, "STEPS_PER_S_MAX", 1_000_000)]
     if rule == "R20":
-        return [(convergence, "_lost", lambda expected: None)]
+        return [(convergence, "_check_committed_records_exist", lambda expected: None)]
     if rule == "R21":
         return [
-            (convergence, "_content", lambda log, start: b""),
-            (convergence, "_epochs", lambda log, start: []),
-            (convergence, "_producers", lambda log, start: {}),
+            (convergence, "_log_bytes_from", lambda log, start: b""),
+            (convergence, "_leader_epochs_from", lambda log, start: []),
+            (convergence, "_producer_states_from", lambda log, start: {}),
         ]
     if rule == "D3":
         return [(Simulation, "violated", _passing_over(Simulation.violated, rule))]
     if rule == "W1":
         return [(WireOrder, "__init__", _deaf(WireOrder.__init__))]
-    looks = ("_controller", "_brokers", "_partition") if rule.startswith("L") else ()
+    looks = (
+        ("_check_controller_stable", "_check_brokers_active", "_check_partition_recovered")
+        if rule.startswith("L")
+        else ()
+    )
     return [(convergence, name, _but(getattr(convergence, name), rule)) for name in looks]
 
 

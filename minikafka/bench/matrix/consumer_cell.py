@@ -130,7 +130,7 @@ class _Process:
         bootstrap = billing.simulation.bootstrap_servers
         if billing.commit == "transaction":
             self._producer = OwnProducer(bootstrap, APPLICATION, [INVOICES], billing.draws, 2)
-            await self._producer.begin(10_000)
+            await self._producer.init_producer_id(10_000)
         else:
             self._producer = AIOKafkaProducer(
                 bootstrap_servers=bootstrap, enable_idempotence=True
@@ -179,7 +179,9 @@ class _Process:
         for record in records:
             await asyncio.sleep(_WORK_S)
             values.append(record.value)
-        await self._producer.send(self._producer.make(TopicPartition(INVOICES, 0), values))
+        await self._producer.send(
+            self._producer.next_batch(TopicPartition(INVOICES, 0), values)
+        )
         coordinator = self._consumer._coordinator  # noqa: SLF001 - of aiokafka
         await self._producer.commit_offset(
             TopicPartition(ORDERS, 0),

@@ -71,7 +71,7 @@ class _Bank(CellRun):
         servers = self.simulation.bootstrap_servers
         version = int(self.settings["transaction.version"])
         producer = OwnProducer(servers, APPLICATION, [TOPIC], self.draws, version)
-        await producer.begin(_TIMEOUT_MS)
+        await producer.init_producer_id(_TIMEOUT_MS)
         return producer
 
     async def debit(self, producer: OwnProducer) -> str:
@@ -87,7 +87,7 @@ class _Bank(CellRun):
 
     async def _send(self, producer: OwnProducer, name: str, partition: int) -> None:
         value = f"{name}:{('debit', 'credit')[partition]}".encode()
-        await producer.send(producer.make(TopicPartition(TOPIC, partition), [value]))
+        await producer.send(producer.next_batch(TopicPartition(TOPIC, partition), [value]))
 
     async def end_transaction(
         self, producer: OwnProducer, name: str, *, committed: bool
@@ -129,7 +129,7 @@ async def _repeat_commit_request(bank: _Bank) -> None:
     name = await bank.debit(producer)
     bank.add_step(f"the commit request arrives a second time, during {name}")
     with suppress(KafkaError, ConnectionLost):
-        await producer.ask_again(request)
+        await producer.resend_end_txn(request)
     await bank.credit(producer, name)
     await bank.end_transaction(producer, name, committed=False)
     await producer.close()

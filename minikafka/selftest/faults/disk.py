@@ -18,7 +18,7 @@ from minikafka.core.log.damage.own_files import is_own_file, log_names
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
 from minikafka.sim.chaos import restart_after
-from minikafka.sim.rules.convergence import unrepaired
+from minikafka.sim.rules.convergence import check_disks_repaired
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.disk import SimDisk
@@ -109,7 +109,7 @@ async def killed_repair(simulation: Simulation, draws: Random) -> None:
     def flip(_: Simulation, broker: BrokerHost, draws: Random) -> None:
         if (position := checked_position(broker.disk, name, draws)) is not None:
             broker.disk.rot(name, position, draws.randrange(8))
-            simulation.invariants.model.disk_damaged(broker.id)
+            simulation.invariants.model.on_disk_damaged(broker.id)
 
     async def kill() -> None:
         await simulation.wait_until(lambda: last.running, 60)
@@ -128,21 +128,21 @@ def _flip(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
         # Half of the flips hit the first header, whose offset and epoch have no checksum.
         size = draws.choice((ATTRIBUTES_POSITION, broker.disk.size(name)))
         broker.disk.rot(name, draws.randrange(size), draws.randrange(8))
-        simulation.invariants.model.disk_damaged(broker.id)
+        simulation.invariants.model.on_disk_damaged(broker.id)
 
 
 def _cut(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     name = _log_file(broker, draws)
     if name is not None:
         broker.disk.cut(name, draws.randrange(broker.disk.size(name)))
-        simulation.invariants.model.disk_damaged(broker.id)
+        simulation.invariants.model.on_disk_damaged(broker.id)
 
 
 def _lose(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     name = _log_file(broker, draws)
     if name is not None:
         broker.disk.lose(name)
-        simulation.invariants.model.disk_damaged(broker.id)
+        simulation.invariants.model.on_disk_damaged(broker.id)
 
 
 def _lose_some(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
@@ -150,7 +150,7 @@ def _lose_some(simulation: Simulation, broker: BrokerHost, draws: Random) -> Non
         names = list(filter(is_own_file, broker.disk.list(log)))
         for name in draws.sample(names, draws.randint(1, len(names))):
             broker.disk.lose(name)
-        simulation.invariants.model.disk_damaged(broker.id)
+        simulation.invariants.model.on_disk_damaged(broker.id)
 
 
 def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
@@ -162,7 +162,7 @@ def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
         for name in disk.list(log)
     }
     _replace_logs(broker, logs, swapped)
-    simulation.invariants.model.disk_damaged(broker.id)
+    simulation.invariants.model.on_disk_damaged(broker.id)
 
 
 def _restore_all(
@@ -179,7 +179,7 @@ def _restore_all(
         _replace_logs(broker, _logs(broker), backup)
         metadata = {name: log for name, log in new.logs.items() if f"{name}/" == _METADATA}
         write_clean_shutdown(disk, old.broker_epoch, {**old.logs, **metadata})
-        simulation.invariants.model.disk_restored(broker.id)
+        simulation.invariants.model.on_disk_restored(broker.id)
 
 
 def _restore_one(
@@ -289,7 +289,7 @@ async def _while_stopped(
     """
     if simulation.alone or not all(broker.running for broker in simulation.brokers):
         return
-    if unrepaired(simulation) is not None:
+    if check_disks_repaired(simulation) is not None:
         return
     simulation.alone["damaged disk"] = None
     simulation.faults += 1

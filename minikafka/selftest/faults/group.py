@@ -16,7 +16,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.steps import partitions, restart_if_down, wait_at_most
-from minikafka.sim.chaos import crash_for_a_while, to_take_down
+from minikafka.sim.chaos import crash_for_a_while, pick_broker_to_take_down
 
 if TYPE_CHECKING:
     from minikafka.core.groups.group_commands import GroupProtocol
@@ -68,7 +68,7 @@ def member_hosts(simulation: Simulation, group: str) -> list[Host]:
 def drawn_leader(simulation: Simulation, draws: Random, name: str) -> BrokerHost | None:
     """Return a random leader of a topic's partitions that may be stopped, or None."""
     leaders = [each.leader for each in partitions(simulation, name)]
-    return to_take_down(simulation, draws, leaders)
+    return pick_broker_to_take_down(simulation, draws, leaders)
 
 
 async def member_kill(simulation: Simulation, draws: Random) -> None:

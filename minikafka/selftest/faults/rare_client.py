@@ -59,15 +59,15 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
     first = TopicPartition(_TOPIC, 0)
     second = TopicPartition(_TOPIC, 1)
     try:
-        await producer.begin(10_000)
+        await producer.init_producer_id(10_000)
         for _ in range(_ROUNDS):
-            await producer.send(producer.make(first, [b"x"]))
+            await producer.send(producer.next_batch(first, [b"x"]))
             if version >= V2:
                 await _send_too_much(producer, second)
                 await producer.end(committed=True)
                 continue
-            await producer.add(second)
-            late = producer.make(second, [b"late"])
+            await producer.add_partition(second)
+            late = producer.next_batch(second, [b"late"])
             links = _answers(simulation, f"{_TOPIC}-{version}", second)
             if links is not None:
                 simulation.network.set_link(*links, latency=(0.8, 0.9), oneway=True)
@@ -79,9 +79,9 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
             await producer.end(committed=False)
             try:
                 await sending
-                producer.was_taken(late)
+                producer.advance_sequence(late)
             except (KafkaError, ConnectionLost):
-                producer.take_back(late)
+                producer.reuse_sequence(late)
     finally:
         await producer.close()
 
@@ -104,11 +104,11 @@ def _answers(
 
 async def _send_too_much(producer: OwnProducer, place: TopicPartition) -> None:
     """Add a partition to the transaction with a batch that the leader refuses as too large."""
-    sent = producer.make(place, [b"x" * 1_000])
+    sent = producer.next_batch(place, [b"x" * 1_000])
     try:
         await producer.send_once(sent)
     except KafkaError:
-        producer.take_back(sent)
+        producer.reuse_sequence(sent)
 
 
 async def offset_reader(simulation: Simulation, draws: Random) -> None:

@@ -243,7 +243,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
     simulation.faults += 1
     broker.crash("kill")
     broker.disk.rot(name, position, draws.randrange(8))
-    simulation.invariants.model.disk_damaged(broker.id)
+    simulation.invariants.model.on_disk_damaged(broker.id)
     await restart_after(broker, draws.uniform(0.2, 2))
 
 

@@ -27,7 +27,7 @@ from minikafka.selftest.workloads.consumer_member import ConsumerProtocolClient,
 from minikafka.selftest.workloads.member_views import MemberViews
 from minikafka.selftest.workloads.share_member import ShareGroupClient
 from minikafka.selftest.workloads.streams_member import StreamsGroupClient
-from minikafka.sim.model.consumer_group_model import held
+from minikafka.sim.model.consumer_group_model import owned_partitions
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.offset_rules import assigned_partitions
 from minikafka.sim.rules.subjects import Problem, Subject
@@ -84,7 +84,9 @@ def unmet_consumers(
         return "unknown" if group is None else group.state.value
     if len(group.members) != plan.members:
         return f"it has the members {list(group.members)}, not {plan.members}"
-    assigned = [place for member in group.members.values() for place in held(member)]
+    assigned = [
+        place for member in group.members.values() for place in owned_partitions(member)
+    ]
     if len(assigned) == len(set(assigned)) == len(places):
         return None
     return f"of {len(places)} partitions only these are assigned: {sorted(assigned)}"
@@ -99,7 +101,9 @@ def unmet_streams(coordinator: GroupCoordinator, plan: GroupPlan) -> str | None:
         return f"it has the members {list(group.members)}, not {plan.members}"
     subtopologies = group.configured.subtopologies if group.configured else None
     count = sum(each.task_count for each in (subtopologies or {}).values())
-    assigned = [place for member in group.members.values() for place in held(member)]
+    assigned = [
+        place for member in group.members.values() for place in owned_partitions(member)
+    ]
     if count and len(assigned) == len(set(assigned)) == count:
         return None
     return f"of {count} tasks only these are assigned: {sorted(assigned)}"
@@ -119,11 +123,11 @@ def unmet_shares(
     if model.may_have_lost_group(plan.name):
         return None
     for place in places:
-        partition = model.led(place)
+        partition = model.leader_replica(place)
         if partition is None:
             return f"{place} has no leader"
         log = partition.log
-        share = model.shares.of(ShareKey(plan.name, log.topic_id, place.partition))
+        share = model.shares.for_key(ShareKey(plan.name, log.topic_id, place.partition))
         start = max(log.log_start_offset, share.start_offset)
         left = [each for each in range(start, log.high_watermark) if not share.is_done(each)]
         if left:
@@ -321,7 +325,7 @@ class GroupWorkload:
     def _lag(self, coordinator: GroupCoordinatorRunner, group_id: str) -> str | None:
         committed = coordinator.coordinator.committed_offsets_of(group_id)
         for place in self._places:
-            partition = self._simulation.invariants.model.led(place)
+            partition = self._simulation.invariants.model.leader_replica(place)
             if partition is None:
                 return f"{place} has no leader"
             end = partition.log.high_watermark

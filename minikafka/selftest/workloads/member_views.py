@@ -69,13 +69,13 @@ class MemberViews:
         if not self._simulation.host(host).up:
             return False
         offsets = self._offsets()
-        return offsets is not None and offsets.consumers.has(self._group_id, member_id)
+        return offsets is not None and offsets.consumers.has_member(self._group_id, member_id)
 
     def _offsets(self) -> OffsetsModel | None:
         """Return the model of the group's offsets partition; None after a permitted loss."""
         model = self._simulation.invariants.model
         broker = next(iter(model.brokers.values()))
-        offsets = model.groups.of(broker.groups.partition_for(self._group_id))
+        offsets = model.groups.for_partition(broker.groups.partition_for(self._group_id))
         return None if offsets.may_have_lost else offsets
 
     # --- committed offsets -----------------------------------------------------------------

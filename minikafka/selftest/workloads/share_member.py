@@ -280,7 +280,7 @@ class ShareGroupClient(GroupClient):
             found = sorted(pending.get(place, ()))
             key = ShareKey(self._plan.name, topic_id, place.partition)
             shares = self._groups.simulation.invariants.model.shares
-            shares.spoke(key, (offset for offset, kind in found if kind != RENEW))
+            shares.release_leases(key, (offset for offset, kind in found if kind != RENEW))
             batches = [
                 {"first_offset": offset, "last_offset": offset, "acknowledge_types": [kind]}
                 for offset, kind in found

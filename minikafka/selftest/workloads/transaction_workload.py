@@ -149,7 +149,9 @@ class TransactionWorkload:
         deadline = self.simulation.now + timeout
         while (missing := self.unmet()) is not None:
             if self.simulation.now >= deadline:
-                stuck = self.simulation.invariants.model.transactions.undecided()
+                stuck = (
+                    self.simulation.invariants.model.transactions.first_unfinished_transaction()
+                )
                 name = None if stuck is None else stuck.rpartition(": ")[0]
                 text = f"{missing}, after {timeout:g} s of waiting"
                 self.simulation.violated("L6", text, Subject(transactional_id=name))
@@ -160,11 +162,11 @@ class TransactionWorkload:
         model = self.simulation.invariants.model
         if model.transactions.may_have_lost:
             return None
-        undecided = model.transactions.undecided()
+        undecided = model.transactions.first_unfinished_transaction()
         if undecided is not None:
             return undecided
         for place in self.outputs:
-            partition = model.led(place)
+            partition = model.leader_replica(place)
             if partition is None:
                 return f"{place} has no leader"
             log = partition.log
@@ -179,7 +181,7 @@ class TransactionWorkload:
             return None
         applied = self._applied()
         for place in self._inputs:
-            partition = self.simulation.invariants.model.led(place)
+            partition = self.simulation.invariants.model.leader_replica(place)
             if partition is None:
                 return f"{place} has no leader"
             there = [offset for offset, _ in committed_values(partition.log)]
@@ -208,7 +210,7 @@ class TransactionWorkload:
             return "atomicity", text
         applied = self._applied()
         for place in self._inputs if self._plan.appliers else ():
-            partition = self.simulation.invariants.model.led(place)
+            partition = self.simulation.invariants.model.leader_replica(place)
             assert partition is not None
             there = [offset for offset, _ in committed_values(partition.log)]
             found = applied.get(place, [])
@@ -228,7 +230,7 @@ class TransactionWorkload:
 
     def _logs(self) -> Iterator[PartitionLog]:
         for place in self.outputs:
-            partition = self.simulation.invariants.model.led(place)
+            partition = self.simulation.invariants.model.leader_replica(place)
             if partition is not None:
                 yield partition.log
 
@@ -462,7 +464,7 @@ class OwnWriter(_Application):
         wall_ms = simulation.loop.wall_ms
         producer = OwnProducer(servers, self.name, topics, draws, version, wall_ms)
         try:
-            await producer.begin(draws.choice((3_000, 6_000, 12_000)))
+            await producer.init_producer_id(draws.choice((3_000, 6_000, 12_000)))
             while True:
                 await asyncio.sleep(draws.expovariate(1 / self._work.plan.gap_s))
                 if not self._work.ending:
@@ -477,7 +479,7 @@ class OwnWriter(_Application):
         for part in range(draws.choice((1, 2, 3))):
             await producer.send(self._made(producer, attempt, part, draws))
             if not part and self._last is not None and draws.random() < _REPEATS:
-                await producer.ask_again(self._last)
+                await producer.resend_end_txn(self._last)
             if draws.random() < _OFFSETS:
                 await self._commit_offsets(producer, attempt, draws)
             dawdles = draws.random() < _DAWDLES
@@ -486,20 +488,20 @@ class OwnWriter(_Application):
         commits = draws.random() >= _ABORTS
         if not commits and draws.random() < _REPEATS:
             late = self._made(producer, attempt, -1, draws)
-            producer.take_back(late)
+            producer.reuse_sequence(late)
         await self._end_own(producer, attempt, commits=commits)
         if late is not None:
             # This batch was in transit when the transaction was aborted. The leader may accept
             # it until the marker is written, and it is then aborted like the rest.
             await producer.send_once(late)
-            producer.was_taken(late)
+            producer.advance_sequence(late)
 
     def _made(self, producer: OwnProducer, attempt: Attempt, part: int, draws: Random) -> Sent:
         place = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
         values = _values(attempt, part, draws)
         for value in values:
             self._work.ledger.send(attempt, value, place)
-        return producer.make(place, values)
+        return producer.next_batch(place, values)
 
     async def _commit_offsets(
         self, producer: OwnProducer, attempt: Attempt, draws: Random
@@ -516,12 +518,12 @@ class OwnWriter(_Application):
             else:
                 self._work.simulation.violated("T13", f"{self.name} commits as nobody")
         if draws.random() < _REPEATS:
-            await producer.commit_outside(place, self._offset)
+            await producer.commit_offset_outside_transaction(place, self._offset)
             self._offset += 1
         await producer.commit_offset(place, self._offset)
         self._offset += 1
         if draws.random() < _REPEATS:
-            await producer.commit_outside(place, self._offset)
+            await producer.commit_offset_outside_transaction(place, self._offset)
 
     async def _end_own(self, producer: OwnProducer, attempt: Attempt, *, commits: bool) -> None:
         self._last = None

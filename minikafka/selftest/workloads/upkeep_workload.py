@@ -140,9 +140,11 @@ class UpkeepWorkload:
             simulation.bootstrap_servers, name, [LONG], draws, V2, simulation.loop.wall_ms
         )
         try:
-            await producer.begin(60_000)
+            await producer.init_producer_id(60_000)
             while not self._ending:
-                await producer.send(producer.make(TopicPartition(LONG, 0), [name.encode()]))
+                await producer.send(
+                    producer.next_batch(TopicPartition(LONG, 0), [name.encode()])
+                )
                 await asyncio.sleep(draws.uniform(least_s, most_s))
                 await producer.end(committed=draws.random() < 0.7)
         finally:

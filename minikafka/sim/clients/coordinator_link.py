@@ -57,7 +57,7 @@ class CoordinatorLink:
         """
         async with self._looking:
             if self._connection is None:
-                self._connection = await self._find()
+                self._connection = await self._connect_to_coordinator()
             connection = self._connection
         try:
             return await connection.ask(key, shape, highest)
@@ -76,15 +76,15 @@ class CoordinatorLink:
             self._connection = None
             await known.close()
 
-    async def _find(self) -> ClientConnection:
+    async def _connect_to_coordinator(self) -> ClientConnection:
         host, port = self._addresses[self._draws.randrange(len(self._addresses))]
-        anyone = await ClientConnection.open(host, port, self._client_id, TIMEOUT_S)
+        bootstrap = await ClientConnection.open(host, port, self._client_id, TIMEOUT_S)
         shape = {"key_type": self._key_type, "coordinator_keys": [self._key]}
         try:
-            found = await anyone.ask(ApiKey.FIND_COORDINATOR, shape)
+            response = await bootstrap.ask(ApiKey.FIND_COORDINATOR, shape)
         finally:
-            await anyone.close()
-        [coordinator] = found.coordinators
+            await bootstrap.close()
+        [coordinator] = response.coordinators
         check(coordinator.error_code)
         if not coordinator.host:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)

@@ -104,7 +104,7 @@ class OwnProducer:
         """The group whose offsets the producer commits."""
         return f"{self._name}-offsets"
 
-    async def begin(self, timeout_ms: int) -> None:
+    async def init_producer_id(self, timeout_ms: int) -> None:
         """Initialize the transactional id; raises KafkaError, ConnectionLost."""
         await self._leaders.refresh_until_known(self._draws)
         shape = {
@@ -113,7 +113,7 @@ class OwnProducer:
             "producer_id": -1,
             "producer_epoch": -1,
         }
-        answer = await self._decided(ApiKey.INIT_PRODUCER_ID, shape, _code)
+        answer = await self._call_coordinator(ApiKey.INIT_PRODUCER_ID, shape, _error_code)
         self.producer_id = answer.producer_id
         self.epoch = answer.producer_epoch
 
@@ -125,41 +125,41 @@ class OwnProducer:
 
     # --- in a transaction --------------------------------------------------------------------
 
-    def make(self, place: TopicPartition, values: Sequence[bytes]) -> Sent:
+    def next_batch(self, partition: TopicPartition, values: Sequence[bytes]) -> Sent:
         """Return the next batch of a partition without sending it."""
-        sequence = self._sequences.get(place, 0)
-        self._sequences[place] = sequence + len(values)
-        return Sent(place, self.epoch, sequence, tuple(values), self._now_ms())
+        sequence = self._sequences.get(partition, 0)
+        self._sequences[partition] = sequence + len(values)
+        return Sent(partition, self.epoch, sequence, tuple(values), self._now_ms())
 
-    def take_back(self, sent: Sent) -> None:
+    def reuse_sequence(self, sent: Sent) -> None:
         """Reuse the sequence number of a batch that will not be sent."""
         self._sequences[sent.place] = sent.sequence
 
-    def was_taken(self, sent: Sent) -> None:
+    def advance_sequence(self, sent: Sent) -> None:
         """Advance the sequence number past an accepted batch, if its epoch is still current."""
         if sent.epoch == self.epoch:
             self._sequences[sent.place] = sent.sequence + len(sent.values)
 
     async def send(self, sent: Sent) -> None:
         """Send a batch until it is acknowledged; raises KafkaError, ConnectionLost."""
-        await self.add(sent.place)
-        await self._tried(lambda: self.send_once(sent))
+        await self.add_partition(sent.place)
+        await self._retry(lambda: self.send_once(sent))
 
-    async def add(self, place: TopicPartition) -> None:
+    async def add_partition(self, partition: TopicPartition) -> None:
         """Add a partition to the transaction. Only versions below 2 send a request for this.
 
         Raises:
             KafkaError, ConnectionLost: the partition may not be in the transaction.
         """
-        if self.version < V2 and place not in self._added:
-            await self._decided(
+        if self.version < V2 and partition not in self._added:
+            await self._call_coordinator(
                 ApiKey.ADD_PARTITIONS_TO_TXN,
                 {
                     "v3_and_below_transactional_id": self._name,
                     "v3_and_below_producer_id": self.producer_id,
                     "v3_and_below_producer_epoch": self.epoch,
                     "v3_and_below_topics": [
-                        {"name": place.topic, "partitions": [place.partition]}
+                        {"name": partition.topic, "partitions": [partition.partition]}
                     ],
                 },
                 lambda answer: (
@@ -168,7 +168,7 @@ class OwnProducer:
                     .partition_error_code
                 ),
             )
-        self._added[place] = None
+        self._added[partition] = None
 
     async def send_once(self, sent: Sent) -> None:
         """Send a batch once, without retries; raises KafkaError, ConnectionLost."""
@@ -191,50 +191,56 @@ class OwnProducer:
             [ProduceTopic(sent.place.topic, None, [part])],
         )
         leader = self._leaders.leader(sent.place)
-        highest = self._highest(ApiKey.PRODUCE) or 12
+        highest = self._max_api_version(ApiKey.PRODUCE) or 12
         answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, highest)
         check(answer.topics[0].partitions[0].error_code)
 
     async def commit_offset(
-        self, place: TopicPartition, offset: int, generation: int = -1, member: str = ""
+        self, partition: TopicPartition, offset: int, generation: int = -1, member: str = ""
     ) -> None:
         """Commit an offset within the transaction; raises KafkaError, ConnectionLost."""
         if self.version < V2 and self.group not in self._added:
-            await self._decided(
+            await self._call_coordinator(
                 ApiKey.ADD_OFFSETS_TO_TXN,
-                {**self._who(), "group_id": self.group},
-                _code,
+                {**self._identity_fields(), "group_id": self.group},
+                _error_code,
             )
         self._added[self.group] = None
         shape = {
-            **self._who(),
+            **self._identity_fields(),
             "group_id": self.group,
             "generation_id": generation,
             "member_id": member,
             "group_instance_id": None,
-            "topics": [_offset(place, offset)],
+            "topics": [_offset_commit_topic(partition, offset)],
         }
-        await self._decided(ApiKey.TXN_OFFSET_COMMIT, shape, _partition_code, self._groups)
+        await self._call_coordinator(
+            ApiKey.TXN_OFFSET_COMMIT, shape, _partition_error_code, self._groups
+        )
 
-    async def commit_outside(self, place: TopicPartition, offset: int) -> None:
+    async def commit_offset_outside_transaction(
+        self, partition: TopicPartition, offset: int
+    ) -> None:
         """Commit an offset outside of any transaction; raises KafkaError, ConnectionLost."""
         shape = {
             "group_id": self.group,
             "generation_id_or_member_epoch": -1,
             "member_id": "",
             "group_instance_id": None,
-            "topics": [_offset(place, offset)],
+            "topics": [_offset_commit_topic(partition, offset)],
         }
-        await self._decided(ApiKey.OFFSET_COMMIT, shape, _partition_code, self._groups, 8)
+        await self._call_coordinator(
+            ApiKey.OFFSET_COMMIT, shape, _partition_error_code, self._groups, 8
+        )
 
     async def end(self, *, committed: bool) -> Shape:
-        """Commit or abort the transaction; return the request for `ask_again`.
+        """Commit or abort the transaction; return the request for `resend_end_txn`.
 
         Raises:
             KafkaError, ConnectionLost: the result is unknown.
         """
-        asked = {**self._who(), "committed": committed}
-        answer = await self._decided(ApiKey.END_TXN, asked, _code)
+        asked = {**self._identity_fields(), "committed": committed}
+        answer = await self._call_coordinator(ApiKey.END_TXN, asked, _error_code)
         self._added.clear()
         if self.version >= V2:
             self.producer_id = answer.producer_id
@@ -242,24 +248,26 @@ class OwnProducer:
             self._sequences.clear()
         return asked
 
-    async def ask_again(self, asked: Shape) -> ErrorCode:
+    async def resend_end_txn(self, asked: Shape) -> ErrorCode:
         """Send an old EndTxn request again, as a slow network may do; return the error code."""
-        answer = await self._link.ask(ApiKey.END_TXN, asked, self._highest(ApiKey.END_TXN))
+        answer = await self._link.ask(
+            ApiKey.END_TXN, asked, self._max_api_version(ApiKey.END_TXN)
+        )
         return ErrorCode(int(answer.error_code))
 
     # --- requests ----------------------------------------------------------------------------
 
-    def _who(self) -> dict[str, Any]:
+    def _identity_fields(self) -> dict[str, Any]:
         return {
             "transactional_id": self._name,
             "producer_id": self.producer_id,
             "producer_epoch": self.epoch,
         }
 
-    def _highest(self, key: ApiKey) -> int | None:
+    def _max_api_version(self, key: ApiKey) -> int | None:
         return (_WITH_NAMES if self.version >= V2 else _OLDER).get(key)
 
-    async def _decided(
+    async def _call_coordinator(
         self,
         key: ApiKey,
         shape: Shape,
@@ -271,16 +279,16 @@ class OwnProducer:
         asked = link or self._link
 
         async def ask() -> Any:
-            answer = await asked.ask(key, shape, highest or self._highest(key))
+            answer = await asked.ask(key, shape, highest or self._max_api_version(key))
             code = ErrorCode(int(code_of(answer)))
             if code in LOOK_ELSEWHERE:
                 await asked.forget()
             check(code)
             return answer
 
-        return await self._tried(ask)
+        return await self._retry(ask)
 
-    async def _tried(self, step: Callable[[], Any]) -> Any:
+    async def _retry(self, step: Callable[[], Any]) -> Any:
         """Retry a step after retriable errors for `RETRY_FOR_S`; then raise its last error."""
         backoff = Backoff(self._draws)
         loop = asyncio.get_running_loop()
@@ -298,13 +306,13 @@ class OwnProducer:
 
 
 async def committed_offsets(
-    link: CoordinatorLink, group: str, places: Sequence[TopicPartition], draws: Random
+    link: CoordinatorLink, group: str, partitions: Sequence[TopicPartition], draws: Random
 ) -> dict[TopicPartition, int]:
     """Return a group's committed offsets, once no transaction has pending offsets (KIP-447).
 
     There is no time limit. Cancellation: safe.
     """
-    wanted = by_topic(places, partitions="partition_indexes")
+    wanted = by_topic(partitions, partitions="partition_indexes")
     shape = {
         "groups": [{"group_id": group, "topics": wanted}],
         "require_stable": True,
@@ -314,8 +322,15 @@ async def committed_offsets(
         try:
             answer = await link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
             [result] = answer.groups
-            found = [(topic.name, each) for topic in result.topics for each in topic.partitions]
-            for code in (result.error_code, *(each.error_code for _, each in found)):
+            results = [
+                (topic.name, partition)
+                for topic in result.topics
+                for partition in topic.partitions
+            ]
+            for code in (
+                result.error_code,
+                *(partition.error_code for _, partition in results),
+            ):
                 check(int(code))
         except ConnectionLost:
             await backoff.wait()
@@ -325,26 +340,26 @@ async def committed_offsets(
         else:
             await link.forget()
             return {
-                TopicPartition(name, each.partition_index): each.committed_offset
-                for name, each in found
-                if each.committed_offset >= 0
+                TopicPartition(name, partition.partition_index): partition.committed_offset
+                for name, partition in results
+                if partition.committed_offset >= 0
             }
 
 
-def _code(answer: Any) -> int:
+def _error_code(answer: Any) -> int:
     return int(answer.error_code)
 
 
-def _partition_code(answer: Any) -> int:
+def _partition_error_code(answer: Any) -> int:
     return int(answer.topics[0].partitions[0].error_code)
 
 
-def _offset(place: TopicPartition, offset: int) -> Shape:
+def _offset_commit_topic(partition: TopicPartition, offset: int) -> Shape:
     return {
-        "name": place.topic,
+        "name": partition.topic,
         "partitions": [
             {
-                "partition_index": place.partition,
+                "partition_index": partition.partition,
                 "committed_offset": offset,
                 "committed_leader_epoch": -1,
                 "committed_metadata": "",

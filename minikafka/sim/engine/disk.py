@@ -117,10 +117,12 @@ class SimDisk:
             raise ValueError(f"operation must be one of {known}, not {operation!r}")
         if not isinstance(code, int):
             raise TypeError(f"code must be a number such as errno.EIO, not {code!r}")
-        self._publish(FailNext(self._host.endpoint, operation, code), f"{operation} {code}")
+        self._publish_fault(
+            FailNext(self._host.endpoint, operation, code), f"{operation} {code}"
+        )
         self._failures[operation] = code
 
-    def _publish(self, fault: Fault, short: str) -> None:
+    def _publish_fault(self, fault: Fault, short: str) -> None:
         self._host.network.publish(fault, f"disk {self._host.name} {short}")
 
     def slow_fsync(self, least: float, greatest: float) -> None:
@@ -140,16 +142,16 @@ class SimDisk:
         """Lose the unflushed data of each file, except a random prefix."""
         self._failures.clear()
         self._store.lose_unflushed(lambda lost: self._random.randint(0, lost))
-        self._lost()
+        self._record_loss()
 
     def replace(self) -> None:
         """Replace the disk with an empty one."""
         self.mend()
-        self._publish(ReplaceDisk(self._host.endpoint), "replaced")
+        self._publish_fault(ReplaceDisk(self._host.endpoint), "replaced")
         self.is_edited = False
         for name in self._store.list(""):
             self._store.delete(name)
-        self._lost()
+        self._record_loss()
 
     def rot(self, name: str, position: int, bit: int) -> None:
         """Flip one bit of a file, without any error.
@@ -166,25 +168,27 @@ class SimDisk:
         if not 0 <= position < len(data):
             raise ValueError(f"the file {name!r} has {len(data)} bytes, and none at {position}")
         data[position] ^= 1 << bit
-        self._publish(Rot(self._host.endpoint, name, position, bit), f"rots: {name} {position}")
+        self._publish_fault(
+            Rot(self._host.endpoint, name, position, bit), f"rots: {name} {position}"
+        )
         # Other replicas may share the buffer, so write a copy to the file.
         self._store.truncate(name, 0)
         self._store.append(name, bytes(data))
         self._store.fsync(name)
-        self._lost()
+        self._record_loss()
 
     def cut(self, name: str, size: int) -> None:
         """Keep only the first bytes of a file, without any error."""
-        self._publish(CutFile(self._host.endpoint, name, size), f"cuts: {name} {size}")
+        self._publish_fault(CutFile(self._host.endpoint, name, size), f"cuts: {name} {size}")
         self._store.truncate(name, size)
-        self._lost()
+        self._record_loss()
 
     def lose(self, name: str) -> None:
         """Delete a file, without any error."""
-        self._publish(LoseFile(self._host.endpoint, name), f"loses: {name}")
+        self._publish_fault(LoseFile(self._host.endpoint, name), f"loses: {name}")
         self.is_edited = True
         self._store.delete(name)
-        self._lost()
+        self._record_loss()
 
     def content(self, name: str) -> bytes:
         """Return the bytes of a file. Unlike `read`, this is no call of the broker, and cannot fail."""
@@ -198,7 +202,7 @@ class SimDisk:
         self._store.append(name, data)
         self._store.fsync(name)
 
-    def _lost(self) -> None:
+    def _record_loss(self) -> None:
         self.losses += 1
         self.on_loss()
 

@@ -146,7 +146,7 @@ class Incarnation:
         self.next_port += 1
         return self.next_port
 
-    def keep(self, number: int, task: SimTask) -> None:
+    def track_task(self, number: int, task: SimTask) -> None:
         """Hold a reference to a task; periodically drop the references to finished tasks."""
         self.tasks[number] = task
         if len(self.tasks) > self.forget_at:
@@ -158,7 +158,7 @@ class Incarnation:
         return [task for task in self.tasks.values() if not task.done()]
 
 
-def _nanoseconds(seconds: Any) -> int:
+def _to_nanoseconds(seconds: Any) -> int:
     """Return whole nanoseconds.
 
     Raises:
@@ -242,15 +242,15 @@ class Host:
         fault = Crash(self.endpoint, mode)
         if self.up:
             self.network.publish(fault, f"crash {self.name} {fault.mode}")
-            self._end(fault.mode)
+            self._end_process(fault.mode)
 
     def exit(self, reason: str = "") -> None:
         """End the process by its own decision; `reason` is the error that halts it."""
         if self.up:
             self.network.publish(Exit(self.endpoint, reason), f"crash {self.name} kill")
-            self._end("kill")
+            self._end_process("kill")
 
-    def _end(self, mode: CrashMode) -> None:
+    def _end_process(self, mode: CrashMode) -> None:
         incarnation = self.incarnation
         self.crashed_ns = self.network.loop.now_ns
         incarnation.alive = incarnation.drops_connects = False
@@ -262,7 +262,7 @@ class Host:
         incarnation.listeners.clear()
         self.powered = mode != "power"
         for transport in list(incarnation.transports.values()):
-            transport.process_died(silent=not self.powered)
+            transport.on_process_died(silent=not self.powered)
         if not self.powered and self.disk is not None:
             self.disk.power_loss()
         for callback in self.on_crash:
@@ -303,7 +303,7 @@ class Host:
         self.network.publish(Pause(self.endpoint, seconds), f"pause {self.name} {seconds}")
         until = FOREVER_NS
         if seconds is not None and seconds * NS < FOREVER_NS:
-            until = self.network.loop.now_ns + _nanoseconds(seconds)
+            until = self.network.loop.now_ns + _to_nanoseconds(seconds)
         self.network.loop.stall(self.incarnation, until)
 
     @property
@@ -325,7 +325,7 @@ class Host:
         Args:
             part: the fraction of the callbacks that take time.
         """
-        self.incarnation.busy_ns = _nanoseconds(seconds)
+        self.incarnation.busy_ns = _to_nanoseconds(seconds)
         short = f"busy {self.name} {seconds} {part}"
         self.network.publish(Busy(self.endpoint, seconds, part), short)
         self.incarnation.busy_part = part
@@ -345,6 +345,6 @@ class Host:
 
     def clock_skew(self, seconds: float) -> None:
         """Set the wall clock ahead by some seconds, or back if negative."""
-        skew_ns = _nanoseconds(seconds)
+        skew_ns = _to_nanoseconds(seconds)
         self.network.publish(ClockSkew(self.endpoint, seconds), f"skew {self.name} {seconds}")
         self.skew_ns = skew_ns

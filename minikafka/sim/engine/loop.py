@@ -107,7 +107,7 @@ class SimLoop(base_events.BaseEventLoop):
         self._clock_resolution = 1e-9
         self.network: SimNetwork = SimNetwork(self)
         self.current = self.driver = self.network.host(DRIVER).incarnation
-        self.set_exception_handler(type(self)._note_unhandled)
+        self.set_exception_handler(type(self)._record_unhandled_exception)
         # Futures are the most frequently created objects. These built-in callables avoid a
         # Python frame for creating a future, and for the `get_debug` call of each future.
         self.create_future = partial(SimFuture, loop=self)
@@ -187,7 +187,7 @@ class SimLoop(base_events.BaseEventLoop):
                 context.run(HOST.set, owner)
         task = SimTask(coro, loop=self, name=label, context=context)  # type: ignore[arg-type]
         task.owner = owner.host.name
-        owner.keep(number, task)
+        owner.track_task(number, task)
         return task
 
     def call_soon(
@@ -258,11 +258,11 @@ class SimLoop(base_events.BaseEventLoop):
         self._timers_cancelled += 1
         if self._timers_cancelled > 1000 and self._timers_cancelled * 2 > len(self._timers):
             self._timers_cancelled = 0
-            # Change the list in place: `_advance` may be using it.
+            # Change the list in place: `_advance_clock` may be using it.
             self._timers[:] = [
                 entry
                 for entry in self._timers
-                if entry[3] is not None or not _dropped(entry[2])
+                if entry[3] is not None or not _is_cancelled_or_dead(entry[2])
             ]
             heapify(self._timers)
 
@@ -281,7 +281,7 @@ class SimLoop(base_events.BaseEventLoop):
         runnable, draw, driver = self._runnable, self._random, self.driver
         while not self._stopping and self._fatal is None:  # type: ignore[attr-defined]
             if not runnable:
-                self._advance()
+                self._advance_clock()
                 continue
             count = len(runnable)
             index = int(draw() * count) if count > 1 else 0
@@ -296,13 +296,13 @@ class SimLoop(base_events.BaseEventLoop):
                     if not handle._cancelled:
                         self.steps += 1
                         if owner.busy_ns:
-                            self._take_time(owner)
+                            self._simulate_callback_duration(owner)
                         try:
                             handle._context.run(handle._callback, *handle._args)
                         except BaseException as error:  # noqa: BLE001 - as asyncio does
-                            self._on_raised(handle, error)
+                            self._handle_callback_error(handle, error)
                         if self.steps >= self._collect_at:
-                            self._periodic_checks(handle)
+                            self._run_periodic_checks(handle)
                     goes_on = len(runnable) == 1 and not self._disturbed
                 self.current, self.lag_ns = driver, 0
                 if runq:
@@ -312,7 +312,7 @@ class SimLoop(base_events.BaseEventLoop):
             runnable.pop()
         self._raise_fatal()
 
-    def _take_time(self, owner: Incarnation) -> None:
+    def _simulate_callback_duration(self, owner: Incarnation) -> None:
         """Let the next callback take a random time, with the probability `busy_part`."""
         if self._lengths() < owner.busy_part:
             self.spend(int(self._lengths() * owner.busy_ns))
@@ -322,13 +322,13 @@ class SimLoop(base_events.BaseEventLoop):
         if fatal is not None:
             raise fatal
 
-    def _on_raised(self, handle: SimHandle, error: BaseException) -> None:
+    def _handle_callback_error(self, handle: SimHandle, error: BaseException) -> None:
         if isinstance(error, (SystemExit, KeyboardInterrupt)):
             raise error
         message = f"Exception in callback {handle!r}"
         self.call_exception_handler({"message": message, "exception": error})
 
-    def _periodic_checks(self, handle: SimHandle) -> None:
+    def _run_periodic_checks(self, handle: SimHandle) -> None:
         """Raise `Livelock` if the clock has stopped advancing; otherwise collect garbage."""
         steps = self.steps
         if steps > self._livelock_at:
@@ -340,7 +340,7 @@ class SimLoop(base_events.BaseEventLoop):
         self._collect_at = steps + COLLECT_EVERY_STEPS
         gc.collect()
 
-    def _advance(self) -> None:
+    def _advance_clock(self) -> None:
         """Advance the clock to the next timer, and fire all timers that are due then."""
         timers = self._timers
         at_ns = -1
@@ -352,7 +352,7 @@ class SimLoop(base_events.BaseEventLoop):
                 at_ns = due_ns
                 if self._time_limit_ns is not None and at_ns > self._time_limit_ns:
                     used_up = f"{self.time():.3f} virtual seconds used up"
-                    raise TimeLimit(f"{used_up}:\n{self.pending()}")
+                    raise TimeLimit(f"{used_up}:\n{self.format_pending_tasks()}")
                 if at_ns > self.now_ns:
                     self.now_ns = at_ns
                     self._livelock_at = self.steps + STEPS_PER_INSTANT_MAX
@@ -363,7 +363,7 @@ class SimLoop(base_events.BaseEventLoop):
                 self.enqueue(item)
         if at_ns < 0:
             raise Deadlock(
-                f"nothing is scheduled at {self.time():.6f} s, and these wait:\n{self.pending()}"
+                f"nothing is scheduled at {self.time():.6f} s, and these wait:\n{self.format_pending_tasks()}"
             )
 
     def fail(self, error: SimError) -> None:
@@ -377,7 +377,7 @@ class SimLoop(base_events.BaseEventLoop):
         super().stop()
         self._disturbed = True
 
-    def pending(self) -> str:
+    def format_pending_tasks(self) -> str:
         """Return the unfinished tasks by host, one per line."""
         lines = []
         for host in self.network.hosts.values():
@@ -390,7 +390,7 @@ class SimLoop(base_events.BaseEventLoop):
                 lines.append(f"  {host.name} {task.get_name()} at {where}")
         return "\n".join(lines)
 
-    def _note_unhandled(self, context: dict[str, Any]) -> None:
+    def _record_unhandled_exception(self, context: dict[str, Any]) -> None:
         error = context.get("exception")
         # A future reports its exception when it is collected, on whichever host runs then.
         host = getattr(context.get("future"), "owner", None) or self.current.host.name
@@ -551,16 +551,16 @@ class SimLoop(base_events.BaseEventLoop):
         """Return False: there was no writer."""
         return False
 
-    def _unsupported(self, *_: Any, **__: Any) -> NoReturn:
+    def _raise_unsupported(self, *_: Any, **__: Any) -> NoReturn:
         raise Unsupported("not simulated: file descriptors, signals, datagrams, processes")
 
-    add_reader = add_writer = _unsupported
-    sock_recv = sock_recv_into = sock_sendall = sock_accept = sock_sendto = _unsupported
-    sock_recvfrom = sock_recvfrom_into = sock_sendfile = sendfile = _unsupported
-    create_datagram_endpoint = create_unix_connection = create_unix_server = _unsupported
-    connect_accepted_socket = connect_read_pipe = connect_write_pipe = _unsupported
-    subprocess_exec = subprocess_shell = _unsupported
+    add_reader = add_writer = _raise_unsupported
+    sock_recv = sock_recv_into = sock_sendall = sock_accept = sock_sendto = _raise_unsupported
+    sock_recvfrom = sock_recvfrom_into = sock_sendfile = sendfile = _raise_unsupported
+    create_datagram_endpoint = create_unix_connection = create_unix_server = _raise_unsupported
+    connect_accepted_socket = connect_read_pipe = connect_write_pipe = _raise_unsupported
+    subprocess_exec = subprocess_shell = _raise_unsupported
 
 
-def _dropped(handle: SimHandle) -> bool:
+def _is_cancelled_or_dead(handle: SimHandle) -> bool:
     return handle._cancelled or not handle.incarnation.alive

@@ -34,14 +34,16 @@ def plug_chance(loop: SimLoop, patches: Patches) -> None:
     replacements: dict[Any, Any] = {}
     for name in _GLOBAL_FUNCTIONS:
         real = getattr(random, name)
-        replacements[real] = _guarded(f"random.{name}()", real, patches)
+        replacements[real] = _wrap_with_leak_check(f"random.{name}()", real, patches)
     for name in ("uuid1", "uuid4"):
         real = getattr(uuid, name)
-        replacements[real] = _guarded(f"uuid.{name}()", real, patches)
-    patches.everywhere(replacements, but=(__name__,))
+        replacements[real] = _wrap_with_leak_check(f"uuid.{name}()", real, patches)
+    patches.replace_everywhere(replacements, but=(__name__,))
 
 
-def _guarded(what: str, real: Callable[..., Any], patches: Patches) -> Callable[..., Any]:
+def _wrap_with_leak_check(
+    what: str, real: Callable[..., Any], patches: Patches
+) -> Callable[..., Any]:
     def call(*args: Any, **kw: Any) -> Any:
         patches.guard(what, sys._getframe(1))
         return real(*args, **kw)
@@ -54,7 +56,7 @@ def _plug_entropy(patches: Patches, entropy: random.Random) -> None:
         patches.guard_caller("os.urandom()")
         return entropy.randbytes(count)
 
-    patches.everywhere({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
+    patches.replace_everywhere({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
     patches.set(random, "_urandom", urandom)
     # By default, uuid1 reads the time and the node from the C library.
     patches.set(uuid, "_generate_time_safe", None)
@@ -71,7 +73,7 @@ def _plug_generators(loop: SimLoop, patches: Patches, entropy: random.Random) ->
         if a is None:
             patches.guard_caller("random.Random() without a seed")
             a = entropy.getrandbits(64)
-        if not hasattr(self, "gauss_next") and not _importing():  # called by `__init__`
+        if not hasattr(self, "gauss_next") and not _is_importing():  # called by `__init__`
             vars(self)[_OF_A_RUN] = True
         real_seed(self, a, version)
 
@@ -79,7 +81,7 @@ def _plug_generators(loop: SimLoop, patches: Patches, entropy: random.Random) ->
     patches.on_undo(lambda: random.setstate(state))
     random.seed(f"{loop.seed}:global")  # noqa: TID251 - the plug seeds it
     own = random._inst
-    for item in made_at_import():
+    for item in find_import_time_generators():
         if item is not own:
             _reseed(item, f"{loop.seed}:captured", patches)
     patches.set(random.Random, "seed", seed)
@@ -92,7 +94,7 @@ takes longer than a run.
 """
 
 
-def _importing() -> bool:
+def _is_importing() -> bool:
     """Return True if the calling code runs as part of a module's import."""
     frame: FrameType | None = sys._getframe(2)
     while frame is not None:
@@ -107,30 +109,30 @@ def _importing() -> bool:
 
 _captured: list[tuple[LoadedModules, list[weakref.ref[random.Random]]]] = []
 _frozen_max = [0]
-"""The count of frozen objects that `made_at_import` has already searched."""
+"""The count of frozen objects that `find_import_time_generators` has already searched."""
 
 
-def leave_out_frozen() -> None:
+def exclude_frozen_objects() -> None:
     """Exclude the frozen objects from later searches, also in processes forked later.
 
-    Call this function only if `made_at_import` ran just before the objects were frozen.
+    Call this function only if `find_import_time_generators` ran just before the objects were frozen.
     """
     _frozen_max[0] = gc.get_freeze_count()
 
 
-def made_at_import() -> list[random.Random]:
+def find_import_time_generators() -> list[random.Random]:
     """Return generators that modules keep; aiohttp's WebSocketWriter has one as a default.
 
     Searches again only if modules were imported since the last call.
     """
-    if not _captured or _captured[0][0].newer():
+    if not _captured or _captured[0][0].imported_since():
         # Searching all objects can take longer than a run, so search once per set of modules.
-        found = []
+        references = []
         if _frozen_max[0] and 0 < gc.get_freeze_count() <= _frozen_max[0]:  # counting is slow
-            found = _captured[0][1]
+            references = _captured[0][1]
         else:
             gc.unfreeze()  # `get_referrers` omits frozen objects
-        found += [
+        references += [
             weakref.ref(item)
             for item in gc.get_referrers(random.Random)  # an instance refers to its class
             # A traceback can keep a generator whose constructor failed, and which has no state.
@@ -138,7 +140,7 @@ def made_at_import() -> list[random.Random]:
             and hasattr(item, "gauss_next")
             and not hasattr(item, _OF_A_RUN)
         ]
-        _captured[:] = [(LoadedModules(), found)]
+        _captured[:] = [(LoadedModules(), references)]
     return [item for ref in _captured[0][1] if (item := ref()) is not None]
 
 

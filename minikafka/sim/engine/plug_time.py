@@ -35,9 +35,9 @@ _KEPT = (
 def plug_time(loop: SimLoop, patches: Patches) -> None:
     """Make every clock of Python virtual, and a blocking sleep an error."""
 
-    def clock(name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
+    def make_guarded_clock(name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
         what = f"time.{name}()"
-        read = _lasting(patches, name, virtual)
+        read = _virtual_then_real_clock(patches, name, virtual)
         allowed = patches.allowed
         frame_of = sys._getframe
 
@@ -60,56 +60,64 @@ def plug_time(loop: SimLoop, patches: Patches) -> None:
         "process_time_ns": loop.monotonic_ns,
     }
     replacements: dict[Any, Any] = {
-        getattr(time, name): clock(name, read) for name, read in readers.items()
+        getattr(time, name): make_guarded_clock(name, read) for name, read in readers.items()
     }
 
     def sleep(seconds: float) -> None:
         if not patches.over:
-            patches.refuse("time.sleep() blocks the simulation")
+            patches.raise_leak("time.sleep() blocks the simulation")
         time.sleep(seconds)  # noqa: TID251 - outside of the run
 
-    wall_ns = _lasting(patches, "time_ns", loop.wall_ns)
+    wall_ns = _virtual_then_real_clock(patches, "time_ns", loop.wall_ns)
     replacements[time.sleep] = sleep  # noqa: TID251 - the plug refuses it
-    replacements |= _calendar(loop, wall_ns, patches)
-    replacements[datetime.datetime], replacements[datetime.date] = _dates(wall_ns, patches)
-    patches.everywhere(replacements, but=_KEPT)
+    replacements |= _calendar_replacements(loop, wall_ns, patches)
+    replacements[datetime.datetime], replacements[datetime.date] = _virtual_date_classes(
+        wall_ns, patches
+    )
+    patches.replace_everywhere(replacements, but=_KEPT)
 
 
-def _lasting(patches: Patches, name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
+def _virtual_then_real_clock(
+    patches: Patches, name: str, virtual: Callable[[], Any]
+) -> Callable[[], Any]:
     """Return a clock that calls `virtual` during the run, and `time.<name>` afterwards."""
     read = virtual
 
-    def real() -> Any:
+    def read_real_clock() -> Any:
         # Look the function up by name, because a later run replaces it.
         return getattr(time, name)()
 
-    def end() -> None:
+    def restore_real_clock() -> None:
         nonlocal read
-        read = real
+        read = read_real_clock
 
     def now() -> Any:
         return read()
 
-    patches.on_undo(end)
+    patches.on_undo(restore_real_clock)
     return now
 
 
-def _calendar(loop: SimLoop, wall_ns: Callable[[], int], patches: Patches) -> dict[Any, Any]:
+def _calendar_replacements(
+    loop: SimLoop, wall_ns: Callable[[], int], patches: Patches
+) -> dict[Any, Any]:
     """Return replacements for the functions of `time` that default to the current time."""
 
-    def with_now(real: Callable[[Any], Any]) -> Callable[..., Any]:
-        def converted(seconds: float | None = None) -> Any:
+    def default_to_virtual_time(real: Callable[[Any], Any]) -> Callable[..., Any]:
+        def convert_time(seconds: float | None = None) -> Any:
             if seconds is None:
                 patches.guard("the wall clock", sys._getframe(1))
                 seconds = wall_ns() / NS
             return real(seconds)
 
-        return converted
+        return convert_time
 
-    gmtime, localtime, ctime = map(with_now, (time.gmtime, time.localtime, time.ctime))
+    gmtime, localtime, ctime = map(
+        default_to_virtual_time, (time.gmtime, time.localtime, time.ctime)
+    )
     real_strftime = time.strftime
     real_asctime = time.asctime
-    monotonic_ns = _lasting(patches, "monotonic_ns", loop.monotonic_ns)
+    monotonic_ns = _virtual_then_real_clock(patches, "monotonic_ns", loop.monotonic_ns)
 
     def strftime(format: str, t: Any = None) -> str:
         return real_strftime(format, localtime() if t is None else t)
@@ -147,7 +155,7 @@ class _AlsoReal(type):
         return issubclass(subclass, cls.real)
 
 
-def _dates(wall_ns: Callable[[], int], patches: Patches) -> tuple[type, type]:
+def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple[type, type]:
     """Return replacements for `datetime.datetime` and `datetime.date`."""
 
     class SimDatetime(datetime.datetime, metaclass=_AlsoReal):

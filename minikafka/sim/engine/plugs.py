@@ -66,15 +66,17 @@ class Patches:
         """Call `action` after the run."""
         self._undo.append(action)
 
-    def everywhere(self, replacements: dict[Any, Any], *, but: Sequence[str] = ()) -> None:
+    def replace_everywhere(
+        self, replacements: dict[Any, Any], *, but: Sequence[str] = ()
+    ) -> None:
         """Replace objects in every module that refers to them, under any name."""
         for old, new in replacements.items():
             self._everywhere[id(old)] = (old, new, but)
 
     def apply_everywhere(self) -> None:
-        """Make the replacements of `everywhere` in one pass over all modules."""
+        """Make the replacements of `replace_everywhere` in one pass over all modules."""
         asked = self._everywhere
-        for module, name, key in _sites(asked):
+        for module, name, key in _find_references_cached(asked):
             _, new, but = asked[key]
             if getattr(module, "__name__", "") not in but:
                 self.set(module, name, new)
@@ -84,16 +86,16 @@ class Patches:
         module = frame.f_globals.get("__name__", "")
         if module not in self.allowed and not self.over:
             if f"{module}.".startswith(self._forbidden):
-                self.refuse(what, frame)
+                self.raise_leak(what, frame)
             self.allowed.add(module)
 
     def guard_caller(self, what: str) -> None:
         """Do the same as `guard` for the nearest caller outside of the standard library."""
-        self.guard(what, _outside(sys._getframe(1)))
+        self.guard(what, _first_user_frame(sys._getframe(1)))
 
-    def refuse(self, what: str, frame: FrameType | None = None) -> None:
+    def raise_leak(self, what: str, frame: FrameType | None = None) -> None:
         """Raise `Leak`, and end the run even if the exception is caught."""
-        line = _outside(sys._getframe(1) if frame is None else frame)
+        line = _first_user_frame(sys._getframe(1) if frame is None else frame)
         where = f"{line.f_code.co_filename}:{line.f_lineno}"
         leak = Leak(f"{what} inside a simulated run, at {where} in {line.f_code.co_qualname}")
         self._loop.fail(leak)
@@ -104,7 +106,9 @@ class Patches:
         self.over = True
         while self._undo:
             self._undo.pop()()
-        for module, name, key in _refer_to(self._replaced, self._modules.newer()):
+        for module, name, key in _find_references(
+            self._replaced, self._modules.imported_since()
+        ):
             setattr(module, name, self._replaced[key][1])
 
 
@@ -119,36 +123,36 @@ class LoadedModules:
         self._count = len(sys.modules)
         self._last = next(reversed(sys.modules.values()))
 
-    def newer(self) -> list[Any]:
+    def imported_since(self) -> list[Any]:
         """Return the modules imported since the snapshot; all modules if any was removed."""
-        found = list(
-            takewhile(lambda each: each is not self._last, reversed(sys.modules.values()))
+        imported = list(
+            takewhile(lambda module: module is not self._last, reversed(sys.modules.values()))
         )
-        complete = len(found) == len(sys.modules) - self._count
-        return found if complete else list(sys.modules.values())
+        complete = len(imported) == len(sys.modules) - self._count
+        return imported if complete else list(sys.modules.values())
 
 
 _Site = tuple[Any, str, int]
 _found: dict[tuple[int, ...], tuple[LoadedModules, list[_Site]]] = {}
 
 
-def _sites(asked: Collection[int]) -> list[_Site]:
+def _find_references_cached(asked: Collection[int]) -> list[_Site]:
     """Return the module attributes that refer to objects with these ids: (module, name, id).
 
     Searches only the modules that were imported since the last call.
     """
     key = tuple(asked)
     modules, sites = _found.get(key, (None, []))
-    newer = list(sys.modules.values()) if modules is None else modules.newer()
+    newer = list(sys.modules.values()) if modules is None else modules.imported_since()
     if newer:
         known = [] if len(newer) == len(sys.modules) else sites
-        sites = [*known, *_refer_to(asked, newer)]
+        sites = [*known, *_find_references(asked, newer)]
         _found.clear()
         _found[key] = LoadedModules(), sites
     return sites
 
 
-def _refer_to(asked: Collection[int], modules: list[Any]) -> list[_Site]:
+def _find_references(asked: Collection[int], modules: list[Any]) -> list[_Site]:
     return [
         (module, name, id(value))
         for module in modules
@@ -157,19 +161,19 @@ def _refer_to(asked: Collection[int], modules: list[Any]) -> list[_Site]:
     ]
 
 
-def _outside(frame: FrameType) -> FrameType:
+def _first_user_frame(frame: FrameType) -> FrameType:
     """Return the nearest frame outside of the modules in `_PASSED_THROUGH`."""
-    found: FrameType | None = frame
-    while found is not None:
-        name = found.f_globals.get("__name__", "")
+    caller: FrameType | None = frame
+    while caller is not None:
+        name = caller.f_globals.get("__name__", "")
         if not name.startswith(_PASSED_THROUGH):
-            return found
-        found = found.f_back
+            return caller
+        caller = caller.f_back
     return frame
 
 
 @contextlib.contextmanager
-def plugged(
+def apply_plugs(
     loop: SimLoop, plugs: Sequence[Plug], forbidden: Sequence[str] = ()
 ) -> Iterator[None]:
     """Apply all plugs during the block."""

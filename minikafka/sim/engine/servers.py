@@ -92,14 +92,14 @@ class SimServer(events.AbstractServer):
     def accept(self, transport: SimTransport) -> None:
         """Create a protocol for an incoming connection."""
         self._connections += 1
-        transport.on_end = self._ended
+        transport.on_end = self._on_connection_closed
         transport.open(self._factory(), None)
 
-    def _ended(self) -> None:
+    def _on_connection_closed(self) -> None:
         self._connections -= 1
-        self._maybe_wake()
+        self._wake_waiters_if_closed()
 
-    def _maybe_wake(self) -> None:
+    def _wake_waiters_if_closed(self) -> None:
         if self._closed and not self._connections:
             waiters = self._waiters
             self._waiters = []
@@ -118,7 +118,7 @@ class SimServer(events.AbstractServer):
         self.sockets = ()
         if self._serving_forever is not None and not self._serving_forever.done():
             self._serving_forever.cancel()
-        self._maybe_wake()
+        self._wake_waiters_if_closed()
 
     def is_serving(self) -> bool:
         """Return True between `start_serving` and `close`."""

@@ -124,7 +124,7 @@ class SimNetwork:
             self.hosts[name].endpoint if name in self.hosts else name for name in names
         )
 
-    def _names(self, given: Names) -> list[str]:
+    def _host_names(self, given: Names) -> list[str]:
         """Return the names of hosts, sorted. A scenario may create the hosts of clients later.
 
         Raises:
@@ -133,15 +133,15 @@ class SimNetwork:
         several = (
             given if isinstance(given, Iterable) and not isinstance(given, str) else [given]
         )
-        names = {host_name(each): each for each in several}
-        for name, each in names.items():
-            if isinstance(each, int) and name not in self.hosts:
-                raise ValueError(f"there is no broker {each}")
+        names = {host_name(endpoint): endpoint for endpoint in several}
+        for name, endpoint in names.items():
+            if isinstance(endpoint, int) and name not in self.hosts:
+                raise ValueError(f"there is no broker {endpoint}")
         return sorted(names)
 
-    def _existing(self, endpoint: Endpoint) -> Host:
+    def _require_host(self, endpoint: Endpoint) -> Host:
         """Return the host of a fault that would have no effect on a host that is created later."""
-        (name,) = self._names(endpoint)
+        (name,) = self._host_names(endpoint)
         if name not in self.hosts:
             raise ValueError(
                 f"there is no host {name!r}: the hosts are {', '.join(self.hosts)}"
@@ -207,11 +207,11 @@ class SimNetwork:
             b: the same.
             oneway: cut only the direction from `a` to `b`.
         """
-        ones = self._names(a)
-        others = self._names(b)
+        ones = self._host_names(a)
+        others = self._host_names(b)
         fault = NetworkPartition(self.endpoints(ones), self.endpoints(others), oneway)
         self.publish(fault, f"partition {ones} {others} {oneway}")
-        for source, target in _directions(ones, others, oneway=oneway):
+        for source, target in _directed_links(ones, others, oneway=oneway):
             if source != target:
                 self.cuts[source, target] = None
 
@@ -229,11 +229,11 @@ class SimNetwork:
 
     def reconnect(self, a: Names, b: Names) -> None:
         """End the cuts between the hosts in `a` and those in `b`. Delays stay."""
-        ones = self._names(a)
-        others = self._names(b)
+        ones = self._host_names(a)
+        others = self._host_names(b)
         fault = Reconnect(self.endpoints(ones), self.endpoints(others))
         self.publish(fault, f"heal {ones} {others}")
-        for pair in _directions(ones, others):
+        for pair in _directed_links(ones, others):
             self.cuts.pop(pair, None)
 
     def set_link(
@@ -261,9 +261,9 @@ class SimNetwork:
         Raises:
             ValueError: a value is out of range.
         """
-        ones = self._names(a)
-        others = self._names(b)
-        pairs = _directions(ones, others, oneway=oneway)
+        ones = self._host_names(a)
+        others = self._host_names(b)
+        pairs = _directed_links(ones, others, oneway=oneway)
         links = {pair: self._links.get(pair, self.default) for pair in pairs}
         if latency is jitter is loss is bandwidth is None:
             logger.warning(
@@ -291,8 +291,8 @@ class SimNetwork:
 
     def reset(self, a: Names, b: Names | None = None) -> int:
         """Reset the connections between `a` and `b`, or all of `a`; return their number."""
-        ones = self._names(a)
-        others = list(self.hosts) if b is None else self._names(b)
+        ones = self._host_names(a)
+        others = list(self.hosts) if b is None else self._host_names(b)
         count = 0
         for number, pair in list(self._ends.items()):
             if pair[0].gone and pair[1].gone:
@@ -302,7 +302,7 @@ class SimNetwork:
             if (one in ones and other in others) or (other in ones and one in others):
                 count += 1
                 for end in pair:
-                    end.cut_off()
+                    end.reset_by_network()
         fault = Reset(self.endpoints(ones), self.endpoints(others))
         self.publish(fault, f"reset {ones} {others} {count}")
         return count
@@ -316,8 +316,8 @@ class SimNetwork:
         if not isinstance(broker, int | None):
             raise TypeError(f"broker must be a broker id, not {broker!r}")
         try:
-            self._existing(client)
-            only = None if broker is None else self._existing(broker)
+            self._require_host(client)
+            only = None if broker is None else self._require_host(broker)
         except ValueError as error:
             logger.warning("disconnect has no effect: %s", error)
             return
@@ -327,14 +327,14 @@ class SimNetwork:
             is_meant = isinstance(target.endpoint, int) and only in (None, target)
             if near.incarnation.host.name != client or not is_meant or far.gone:
                 continue
-            far.blame(fault.reason)
+            far.set_fault_reason(fault.reason)
             if fault.how == "close":
                 far.close()
             elif fault.how == "silent":
-                near.pipe.silence()
+                near.pipe.drop_all_segments()
             else:
-                near.cut_off()
-                far.cut_off()
+                near.reset_by_network()
+                far.reset_by_network()
 
     def drop_idle(self, after: float) -> None:
         """Silently drop each connection from a client to a broker that is idle for `after` seconds."""
@@ -345,7 +345,7 @@ class SimNetwork:
         """Change the rule; the connections that the former one has dropped do not return."""
         for near, far in self._ends.values() if self.drop_idle_ns else ():
             if not (near.gone or far.gone):
-                near.pipe.check_dropped()
+                near.pipe.drop_if_idle()
         self.drop_idle_ns = after_ns
 
     def drop_connects(self, broker: int) -> None:
@@ -354,7 +354,7 @@ class SimNetwork:
         Raises:
             SimError: the broker is not running.
         """
-        host = self._existing(broker)
+        host = self._require_host(broker)
         if not host.up:
             raise SimError(f"broker {broker} is not running")
         self.publish(DropConnects(broker))
@@ -362,7 +362,7 @@ class SimNetwork:
 
     def refuse(self, host: Endpoint | Host, *, refuse: bool = True) -> None:
         """Refuse new connections to a host; with `refuse=False`, accept them again."""
-        (host,) = self._names(host)
+        (host,) = self._host_names(host)
         if refuse or host in self._refusing:
             self.publish(Refuse(self.endpoints([host])[0], refuse), f"refuse {host} {refuse}")
         if refuse:
@@ -374,7 +374,7 @@ class SimNetwork:
 
     def is_cut(self, source: str | Host, target: str | Host) -> bool:
         """Return True if the link from `source` to `target` is cut."""
-        return (*self._names(source), *self._names(target)) in self.cuts
+        return (*self._host_names(source), *self._host_names(target)) in self.cuts
 
     def arrival_ns(self, pair: tuple[str, str], size: int, start_ns: int) -> int:
         """Draw the arrival time of `size` bytes that leave the first host at `start_ns`."""
@@ -463,14 +463,18 @@ class _Attempt:
             return
         if self._tries > SYN_RETRIES:
             error = TimeoutError(errno.ETIMEDOUT, "Connection timed out")
-            self._settle(self._fail, error)
+            self._schedule_on_source(self._fail, error)
             return
         here = self._source.host.name
         there = self._target.name
-        if self._lost(here, there) or self._lost(there, here) or not self._target.powered:
+        if (
+            self._is_link_cut(here, there)
+            or self._is_link_cut(there, here)
+            or not self._target.powered
+        ):
             self._retry_later()
         else:
-            self.network.after_delay(here, there, self._arrive)
+            self.network.after_delay(here, there, self._on_syn_arrival)
 
     def _retry_later(self) -> None:
         loop = self.network.loop
@@ -478,15 +482,15 @@ class _Attempt:
         loop.at_ns(loop.now_ns + int(pause_s * NS), self.send)
         self._tries += 1
 
-    def _lost(self, source: str, target: str) -> bool:
+    def _is_link_cut(self, source: str, target: str) -> bool:
         return (source, target) in self.network.cuts
 
-    def _arrive(self) -> None:
+    def _on_syn_arrival(self) -> None:
         network = self.network
         here = self._source.host
         there = self._target
         is_dropped = there.incarnation.drops_connects and isinstance(here.endpoint, str)
-        if is_dropped or self._lost(here.name, there.name) or not there.powered:
+        if is_dropped or self._is_link_cut(here.name, there.name) or not there.powered:
             self._retry_later()
             return
         server = network.listener(there, self._port)
@@ -494,7 +498,9 @@ class _Attempt:
             network.record("refused", str(self.number))
             text = f"Connect call failed {(there.ip, self._port)}"
             error = ConnectionRefusedError(errno.ECONNREFUSED, text)
-            network.after_delay(there.name, here.name, self._settle, self._fail, error)
+            network.after_delay(
+                there.name, here.name, self._schedule_on_source, self._fail, error
+            )
             return
         local = (here.ip, self._source.free_port())
         remote = (there.ip, self._port)
@@ -504,9 +510,11 @@ class _Attempt:
         network.join(self.number, self._port, (near, far))
         network.record("accept", str(self.number))
         network.loop.call_soon(server.accept, far, context=context)
-        network.after_delay(there.name, here.name, self._settle, self._connected, near)
+        network.after_delay(
+            there.name, here.name, self._schedule_on_source, self._on_connected, near
+        )
 
-    def _settle(self, action: Callable[..., None], *args: Any) -> None:
+    def _schedule_on_source(self, action: Callable[..., None], *args: Any) -> None:
         """Schedule `action` on the connecting host, to deliver the outcome."""
         self.network.loop.call_soon(action, *args, context=self._context)
 
@@ -514,14 +522,16 @@ class _Attempt:
         if not self.future.done():
             self.future.set_exception(error)
 
-    def _connected(self, near: SimTransport) -> None:
+    def _on_connected(self, near: SimTransport) -> None:
         if self.future.done():
             near.abort()  # the caller was cancelled
         else:
             self.future.set_result(near)
 
 
-def _directions(a: list[str], b: list[str], *, oneway: bool = False) -> list[tuple[str, str]]:
+def _directed_links(
+    a: list[str], b: list[str], *, oneway: bool = False
+) -> list[tuple[str, str]]:
     """Return source and target of each link from `a` to `b`, and back unless `oneway`."""
     both = (((one, other), (other, one)) for one, other in product(a, b))
     return [pair for pairs in both for pair in (pairs[:1] if oneway else pairs)]

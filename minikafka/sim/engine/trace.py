@@ -91,5 +91,6 @@ def printable(text: str) -> str:
     'a\\x00\\x1b[2J\\udc80ä\n'
     """
     return "".join(
-        each if each.isprintable() or each in "\n\t" else repr(each)[1:-1] for each in text
+        character if character.isprintable() or character in "\n\t" else repr(character)[1:-1]
+        for character in text
     )

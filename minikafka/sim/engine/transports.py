@@ -101,32 +101,32 @@ class Pipe:
     def send(self, kind: str, data: bytes = b"") -> None:
         """Send a segment."""
         if self._network.drop_idle_ns:
-            self.check_dropped()
+            self.drop_if_idle()
         self.room -= len(data)
         self._sent = number = self._sent + 1
         if self._held or self._there in self._cuts or not self._target_host.powered:
-            self._hold(number, kind, data)
+            self._hold_for_retransmission(number, kind, data)
         else:
             self._transmit(number, kind, data)
 
-    def silence(self) -> None:
+    def drop_all_segments(self) -> None:
         """Lose all segments of this connection from now on, in both directions."""
         self._cuts = self.target.pipe._cuts = {self._there: None, self._back: None}
 
-    def check_dropped(self) -> None:
-        """Do `silence` if the connection was idle for longer than the network allows."""
-        if self.was_dropped():
-            self.target.blame(DropIdle.reason)
-            self.source.blame(DropIdle.reason)
-            self.silence()
+    def drop_if_idle(self) -> None:
+        """Do `drop_all_segments` if the connection was idle for longer than the network allows."""
+        if self.exceeds_idle_limit():
+            self.target.set_fault_reason(DropIdle.reason)
+            self.source.set_fault_reason(DropIdle.reason)
+            self.drop_all_segments()
 
-    def was_dropped(self) -> bool:
+    def exceeds_idle_limit(self) -> bool:
         """Return True for a connection of a client and a broker that was idle for too long."""
         network = self._network
         if not network.drop_idle_ns:
             return False
         idle_ns = network.loop.now_ns - max(self._last_ns, self.target.pipe._last_ns)
-        brokers = [isinstance(each, int) for each in network.endpoints(self._there)]
+        brokers = [isinstance(endpoint, int) for endpoint in network.endpoints(self._there)]
         return idle_ns > network.drop_idle_ns and sum(brokers) == 1
 
     def _transmit(self, number: int, kind: str, data: bytes) -> None:
@@ -137,13 +137,13 @@ class Pipe:
         if at_ns < self._last_ns:
             at_ns = self._last_ns
         self._last_ns = at_ns
-        loop.at_ns(at_ns, self._arrive, number, kind, data)
+        loop.at_ns(at_ns, self._on_segment_arrival, number, kind, data)
 
-    def _arrive(self, number: int, kind: str, data: bytes) -> None:
+    def _on_segment_arrival(self, number: int, kind: str, data: bytes) -> None:
         cuts = self._cuts
         target = self.target
         if self._there in cuts or not self._target_host.powered:
-            self._hold(number, kind, data)  # lost in transit
+            self._hold_for_retransmission(number, kind, data)  # lost in transit
             return
         if number != self._due:
             # An earlier segment was lost. The target keeps this segment until the
@@ -162,7 +162,7 @@ class Pipe:
         if self._early:
             following = self._early.pop(self._due, None)
             if following is not None:
-                self._arrive(self._due, *following)
+                self._on_segment_arrival(self._due, *following)
 
     def read(self, count: int) -> None:
         """Free the buffer space of `count` bytes that the receiving application has read."""
@@ -170,22 +170,22 @@ class Pipe:
             self._credit += count
             self._retry_later()
         elif self.source.unsent:
-            self._network.after_delay(*self._back, self._grant, count)
+            self._network.after_delay(*self._back, self._open_window, count)
         else:
             self.room += count
 
-    def _grant(self, count: int) -> None:
+    def _open_window(self, count: int) -> None:
         self.room += count
         # As kernels do, wait for more than a few bytes of room (silly window syndrome).
         if self.room >= WINDOW_BYTES // 4:
-            self.source.room_found()
+            self.source.on_window_opened()
 
     # --- retransmission ----------------------------------------------------------------------
 
-    def _blocked(self) -> bool:
+    def _is_blocked(self) -> bool:
         return self._there in self._cuts or not self._target_host.powered
 
-    def _hold(self, number: int, kind: str, data: bytes) -> None:
+    def _hold_for_retransmission(self, number: int, kind: str, data: bytes) -> None:
         # Sort by number: a segment that was in transit during the cut is held after later
         # segments that were never sent.
         insort(self._held, (number, kind, data))
@@ -195,9 +195,9 @@ class Pipe:
         if self._retrying_since is None:
             self._retrying_since = self._network.loop.now_ns
             self._attempt = 0
-            self._schedule()
+            self._schedule_retransmission()
 
-    def _schedule(self) -> None:
+    def _schedule_retransmission(self) -> None:
         delay_ns = int(min(self._network.retransmission_max_s, RTO_S * 2**self._attempt) * NS)
         loop = self._network.loop
         loop.at_ns(loop.now_ns + delay_ns, self._retransmit)
@@ -208,23 +208,23 @@ class Pipe:
         loop = self._network.loop
         since = self._retrying_since
         assert since is not None
-        if self._blocked() or self._back in self._cuts:
+        if self._is_blocked() or self._back in self._cuts:
             self._attempt += 1
             if loop.now_ns - since < USER_TIMEOUT_S * NS:
-                self._schedule()
-                if not self._blocked():
-                    self._release()
+                self._schedule_retransmission()
+                if not self._is_blocked():
+                    self._transmit_held()
             else:
                 self.source.fail(TimeoutError(errno.ETIMEDOUT, "Connection timed out"))
             return
         self._retrying_since = None
-        self._release()
+        self._transmit_held()
         if self._credit:
             credit = self._credit
             self._credit = 0
-            self._grant(credit)
+            self._open_window(credit)
 
-    def _release(self) -> None:
+    def _transmit_held(self) -> None:
         held = self._held
         self._held = []
         for segment in held:
@@ -278,19 +278,19 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
     def open(self, protocol: Any, waiter: Any) -> None:
         """Call the protocol's `connection_made` in a separate callback."""
         self.set_protocol(protocol)
-        self._call(self._made, waiter)
+        self._call_soon(self._call_connection_made, waiter)
 
-    def _made(self, waiter: Any) -> None:
+    def _call_connection_made(self, waiter: Any) -> None:
         # If `connection_made` raises, the loop reports the error and the connection stays open.
         self._opened = True
         if waiter is not None:
-            self._call(self._settle, waiter)
+            self._call_soon(self._wake_waiter, waiter)
         if self._received:
-            self._call(self._deliver)
+            self._call_soon(self._deliver)
         self._protocol.connection_made(self)
 
     @staticmethod
-    def _settle(waiter: Any) -> None:
+    def _wake_waiter(waiter: Any) -> None:
         if not waiter.done():
             waiter.set_result(None)
 
@@ -309,7 +309,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Return True if the transport is closed or the connection lost."""
         return self._closing
 
-    def _call(self, callback: Callable[..., Any], *args: Any) -> None:
+    def _call_soon(self, callback: Callable[..., Any], *args: Any) -> None:
         self._loop.call_soon(callback, *args, context=self.context)
 
     # --- out ---------------------------------------------------------------------------------
@@ -348,7 +348,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self.pipe.send(DATA, data)
         else:
             self.unsent += data
-            self._pump()
+            self._flush_write_buffer()
             self._maybe_pause_protocol()
 
     def writelines(self, list_of_data: Iterable[bytes | bytearray | memoryview]) -> None:
@@ -363,9 +363,9 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Send the buffered data, then end this direction."""
         if not self._eof and not self._closing:
             self._eof = True
-            self._pump()
+            self._flush_write_buffer()
 
-    def _pump(self) -> None:
+    def _flush_write_buffer(self) -> None:
         buffer = self.unsent
         while buffer and (count := min(len(buffer), self.pipe.room)) > 0:
             with memoryview(buffer) as view:
@@ -377,16 +377,16 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                 self._fin_sent = True
                 self.pipe.send(FIN)
             if self._closing and not self._lost:
-                self._call(self._lose, None)
+                self._call_soon(self._finish_close, None)
 
-    def room_found(self) -> None:
+    def on_window_opened(self) -> None:
         """Write buffered data, because the kernels accept more."""
         if not self.gone and self.incarnation.alive:
-            self._call(self._go_on)
+            self._call_soon(self._resume_sending)
 
-    def _go_on(self) -> None:
+    def _resume_sending(self) -> None:
         if self.unsent and not self.gone:
-            self._pump()
+            self._flush_write_buffer()
             self._maybe_resume_protocol()
 
     # --- in ----------------------------------------------------------------------------------
@@ -403,7 +403,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Continue reading, in a separate callback."""
         if not self._reading and not self._closing:
             self._reading = True
-            self._call(self._deliver)
+            self._call_soon(self._deliver)
 
     def receive(self, kind: str, data: bytes) -> None:
         """Accept a segment that has arrived at this end's kernel."""
@@ -428,7 +428,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                     return
                 kind, data = received.popleft()
                 if kind == DATA:
-                    self._feed(data)
+                    self._feed_protocol(data)
                 elif kind == FIN:
                     self._eof_seen = True
                     if not self._protocol.eof_received():
@@ -450,7 +450,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             )
             self._force_close(error)
 
-    def _feed(self, data: bytes) -> None:
+    def _feed_protocol(self, data: bytes) -> None:
         """Pass data to the protocol. If it pauses reading, put the rest back in the queue."""
         inbound = self.pipe.target.pipe
         rest: bytes | memoryview = data
@@ -484,7 +484,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if not self._closing:
             self._closing = True
             if not self.unsent:
-                self._call(self._lose, None)
+                self._call_soon(self._finish_close, None)
 
     def abort(self) -> None:
         """Close now and drop data that the kernel has not accepted."""
@@ -496,7 +496,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             return
         self._lost = self._closing = True
         self.unsent.clear()
-        self._call(self._end, error)
+        self._call_soon(self._call_connection_lost, error)
 
     def fail(self, error: Exception) -> None:
         """End the transport, because the connection was reset or has timed out."""
@@ -512,12 +512,12 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             else:
                 self.incarnation.transports.pop(self.key, None)
 
-    def _lose(self, error: BaseException | None) -> None:
+    def _finish_close(self, error: BaseException | None) -> None:
         if not self._lost:
             self._lost = True
-            self._end(error)
+            self._call_connection_lost(error)
 
-    def _end(self, error: BaseException | None) -> None:
+    def _call_connection_lost(self, error: BaseException | None) -> None:
         """Call the protocol's `connection_lost`, then close the socket."""
         self._network.record("lost", f"{self.label} {type(error).__name__}")
         try:
@@ -542,7 +542,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._fin_sent = True
             self.pipe.send(FIN)
 
-    def process_died(self, *, silent: bool) -> None:
+    def on_process_died(self, *, silent: bool) -> None:
         """Stop without calling the protocol, because the process or machine has ended."""
         self.unsent.clear()
         if silent:
@@ -552,19 +552,19 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
 
     def get_extra_info(self, name: str, default: Any = None) -> Any:
         """Return an address or the socket; for "fault", the one that has ended the connection."""
-        if name == "fault" and self.pipe.was_dropped():
+        if name == "fault" and self.pipe.exceeds_idle_limit():
             default = DropIdle.reason
         return self._extra.get(name, default)
 
-    def blame(self, fault: str) -> None:
+    def set_fault_reason(self, fault: str) -> None:
         """Name the first fault that ends the connection, for `get_extra_info("fault")`."""
         self._extra.setdefault("fault", fault)
 
-    def cut_off(self) -> None:
+    def reset_by_network(self) -> None:
         """Reset the connection at this end, as a middlebox does."""
         if not self.gone:
             self._network.record("reset", self.label)
-            self.blame("it was reset by the network")
+            self.set_fault_reason("it was reset by the network")
             if self._opened:
                 self._reset(reset_error())
             else:

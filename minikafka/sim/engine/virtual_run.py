@@ -19,12 +19,12 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from minikafka.sim.engine.adapters import ADAPTERS
-from minikafka.sim.engine.adapters.aiokafka import mute_clients
+from minikafka.sim.engine.adapters.aiokafka import mark_clients_closed
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.plug_chance import plug_chance
 from minikafka.sim.engine.plug_time import plug_time
-from minikafka.sim.engine.plugs import Plug, plugged
+from minikafka.sim.engine.plugs import Plug, apply_plugs
 from minikafka.sim.engine.trace import TraceEvent
 
 if TYPE_CHECKING:
@@ -35,22 +35,22 @@ def plug_process(loop: SimLoop, patches: Patches) -> None:
     """Refuse threads, sockets and processes; simulate process id, host name and DNS."""
 
     def start(self: threading.Thread) -> None:
-        patches.refuse(f"thread {self.name!r} started")
+        patches.raise_leak(f"thread {self.name!r} started")
 
     def connect(self: socket.socket, address: Any) -> None:
-        patches.refuse(f"a real socket connected to {address!r}")
+        patches.raise_leak(f"a real socket connected to {address!r}")
 
-    def refusing(what: str) -> Callable[..., None]:
-        return lambda *_, **__: patches.refuse(what)
+    def make_leak_raiser(what: str) -> Callable[..., None]:
+        return lambda *_, **__: patches.raise_leak(what)
 
     patches.set(threading.Thread, "start", start)
-    patches.set(_thread, "start_new_thread", refusing("a thread started"))
+    patches.set(_thread, "start_new_thread", make_leak_raiser("a thread started"))
     for name in ("connect", "connect_ex", "sendto", "sendmsg"):
         patches.set(socket.socket, name, connect)
-    patches.set(socket.socket, "listen", refusing("a real socket listened"))
-    patches.set(subprocess.Popen, "__init__", refusing("a process started"))
-    patches.set(os, "fork", refusing("os.fork()"))
-    patches.everywhere(
+    patches.set(socket.socket, "listen", make_leak_raiser("a real socket listened"))
+    patches.set(subprocess.Popen, "__init__", make_leak_raiser("a process started"))
+    patches.set(os, "fork", make_leak_raiser("os.fork()"))
+    patches.replace_everywhere(
         {
             os.getpid: lambda: 1000,
             socket.gethostname: lambda: loop.here.host.name,
@@ -121,7 +121,7 @@ def simulate(
     # A process that has disabled the collector exits soon, and needs no cleanup.
     collects = gc.isenabled()
     began = _perf_counter()
-    with plugged(loop, plugs, forbidden):
+    with apply_plugs(loop, plugs, forbidden):
         try:
             outcome.value = loop.run_until_complete(main())
         except Exception as error:  # noqa: BLE001 - the outcome carries it
@@ -138,15 +138,15 @@ def simulate(
         outcome.events = loop.trace.events
         _tear_down(loop, collects=collects)
         if collects:
-            mute_clients(loop)
+            mark_clients_closed(loop)
     return outcome
 
 
 def _tear_down(loop: SimLoop, *, collects: bool) -> None:
     """End the simulation, so that none of its code runs or reports errors afterwards."""
-    with _silence():
+    with _suppress_teardown_errors():
         loop.set_exception_handler(lambda *_: None)
-        _end_all(loop.network.incarnations())
+        _close_all_coroutines(loop.network.incarnations())
         loop.network.forget()
         loop.close()
         asyncio.set_event_loop(None)
@@ -154,7 +154,7 @@ def _tear_down(loop: SimLoop, *, collects: bool) -> None:
             gc.collect()
 
 
-def _end_all(incarnations: Sequence[Incarnation]) -> None:
+def _close_all_coroutines(incarnations: Sequence[Incarnation]) -> None:
     """Close all unfinished coroutines, and drop their tasks for the garbage collector."""
     for incarnation in incarnations:
         # The transports of a dead host ignore writes from its closing coroutines.
@@ -171,7 +171,7 @@ def _end_all(incarnations: Sequence[Incarnation]) -> None:
 
 
 @contextlib.contextmanager
-def _silence() -> Any:
+def _suppress_teardown_errors() -> Any:
     """Suppress the logs, warnings and errors from closing unfinished coroutines."""
     hook = sys.unraisablehook
     sys.unraisablehook = lambda _: None

@@ -18,7 +18,7 @@ from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.records.transaction_markers import decode_marker
 
 
-def gone(
+def removed_newest_records(
     log: PartitionLog, sources: Iterable[Segment]
 ) -> Iterator[tuple[Batch, DecodedRecord]]:
     """Yield each record that a compaction removed although it was the newest of its key.
@@ -31,9 +31,9 @@ def gone(
     before = [batch for segment in sources for batch in segment.all_batches()]
     end = before[-1].next_offset if before else 0
     behind = [batch for batch in log.batches() if batch.base_offset >= end]
-    aborted = _aborted([*before, *behind])
-    newest = _by_key(before, log.high_watermark, aborted)
-    left = _by_key(log.batches(), log.high_watermark, aborted)
+    aborted = _aborted_base_offsets([*before, *behind])
+    newest = _newest_records_by_key(before, log.high_watermark, aborted)
+    left = _newest_records_by_key(log.batches(), log.high_watermark, aborted)
     for key, (batch, record) in newest.items():
         if record.offset < log.log_start_offset:
             continue  # deleted by DeleteRecords, which leaves segments whole
@@ -41,7 +41,7 @@ def gone(
             yield batch, record
 
 
-def misses(
+def lacks_any_offset(
     forgotten: Iterable[Offset], batches: Sequence[Batch], start: Offset, end: Offset
 ) -> bool:
     """Return True if `batches` lack a record at one of the `forgotten` offsets.
@@ -59,29 +59,29 @@ def newest_values(log: PartitionLog) -> dict[bytes, tuple[Offset, bytes]]:
     """Return the newest committed value of each key that is not deleted, with its offset."""
     return {
         key: (record.offset, record.value)
-        for key, (_, record) in _by_key(
-            log.batches(), log.high_watermark, _aborted(log.batches())
+        for key, (_, record) in _newest_records_by_key(
+            log.batches(), log.high_watermark, _aborted_base_offsets(log.batches())
         ).items()
         if record.value is not None
     }
 
 
-def _aborted(batches: Iterable[Batch]) -> dict[Offset, None]:
+def _aborted_base_offsets(batches: Iterable[Batch]) -> dict[Offset, None]:
     """Return the base offsets of the batches whose transactions were aborted."""
-    found: dict[Offset, None] = {}
+    base_offsets: dict[Offset, None] = {}
     pending: dict[int, list[Offset]] = {}
     for batch in batches:
         if batch.is_control:
             marker = decode_marker(batch)
             ended = pending.pop(batch.producer_id, [])
             if marker is not None and not marker.committed:
-                found.update(dict.fromkeys(ended))
+                base_offsets.update(dict.fromkeys(ended))
         elif batch.is_transactional:
             pending.setdefault(batch.producer_id, []).append(batch.base_offset)
-    return found
+    return base_offsets
 
 
-def _by_key(
+def _newest_records_by_key(
     batches: Iterable[Batch], end_offset: Offset, aborted: Mapping[Offset, None]
 ) -> dict[bytes, tuple[Batch, DecodedRecord]]:
     """Return the last data record of each key below `end_offset`, with its batch.

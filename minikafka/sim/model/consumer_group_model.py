@@ -108,12 +108,12 @@ class ConsumerGroupModel:
         self.seen: dict[str, SeenConsumers] = {}
         self._joined: tuple[str, int] | None = None
 
-    def has(self, group_id: str, member_id: str) -> bool:
+    def has_member(self, group_id: str, member_id: str) -> bool:
         """Return True if the group has this member according to the committed log."""
         group = self.truth.get(group_id)
         return group is not None and member_id in group.members
 
-    def fold(self, record: ConsumerRecord | StreamsRecord) -> None:
+    def apply_record(self, record: ConsumerRecord | StreamsRecord) -> None:
         """Apply a committed record."""
         if isinstance(record, (GroupEpoch, StreamsGroupEpoch)) and record.value is None:
             self.truth.pop(record.group_id, None)
@@ -136,7 +136,9 @@ class ConsumerGroupModel:
             stood = tasks_of(assigned) if isinstance(assigned, AssignedTasks) else assigned
             group.stood.setdefault(label, []).append(stood)
 
-    def commanded(self, command: ConsumerHeartbeat | StreamsHeartbeat, now_ms: int) -> None:
+    def record_heartbeat(
+        self, command: ConsumerHeartbeat | StreamsHeartbeat, now_ms: int
+    ) -> None:
         """Store the time of a heartbeat.
 
         The absence of a static member counts from its last heartbeat.
@@ -148,7 +150,7 @@ class ConsumerGroupModel:
         elif command.member_epoch >= 0:
             known.heard_ms = now_ms
 
-    def heard_classic(self, command: object, now_ms: int) -> None:
+    def record_classic_request(self, command: object, now_ms: int) -> None:
         """Store the time of a request of a classic member, if it is in one of these groups."""
         if not isinstance(command, JoinGroup | SyncGroup | Heartbeat):
             return
@@ -161,7 +163,9 @@ class ConsumerGroupModel:
     def observe(self, groups: Iterable[Group], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
-            group.group_id: _seen(self.seen.get(group.group_id), group, now_ms, self._joined)
+            group.group_id: _snapshot_group(
+                self.seen.get(group.group_id), group, now_ms, self._joined
+            )
             for group in groups
         }
         self._joined = None
@@ -182,7 +186,7 @@ def tasks_of(assigned: AssignedTasks) -> TargetTasks:
     return TargetTasks(frozenset(assigned.active), assigned.standby, assigned.warmup)
 
 
-def _seen(
+def _snapshot_group(
     before: SeenConsumers | None,
     group: Group,
     now_ms: int,
@@ -204,7 +208,7 @@ def _seen(
             heard_ms = now_ms
         joined_ms = heard_ms if known is None else known.joined_ms
         members[member_id] = SeenConsumer(member, heard_ms, revoking_ms, joined_ms)
-    return SeenConsumers(group.epoch, members, owners(group.members.values()))
+    return SeenConsumers(group.epoch, members, partition_owners(group.members.values()))
 
 
 def _is_revoking(member: _Member) -> bool:
@@ -213,16 +217,19 @@ def _is_revoking(member: _Member) -> bool:
     return member.state is MemberState.UNREVOKED_PARTITIONS
 
 
-def owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]:
+def partition_owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]:
     """Return the members that own each partition or active task, or are still revoking it."""
-    found: dict[Place, tuple[str, ...]] = {}
+    owners_by_partition: dict[Place, tuple[str, ...]] = {}
     for member in members:
-        for place in held(member):
-            found[place] = (*found.get(place, ()), member.member_id)
-    return found
+        for partition in owned_partitions(member):
+            owners_by_partition[partition] = (
+                *owners_by_partition.get(partition, ()),
+                member.member_id,
+            )
+    return owners_by_partition
 
 
-def held(member: _Member) -> Iterator[Place]:
+def owned_partitions(member: _Member) -> Iterator[Place]:
     """Yield the partitions or active tasks that a member owns or is still revoking."""
     for assigned in (member.assigned, member.pending_revocation):
         if isinstance(assigned, AssignedTasks):

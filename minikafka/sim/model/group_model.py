@@ -146,7 +146,7 @@ class OffsetsModel:
         """Return the responses to the members of a group."""
         return self.histories.setdefault(group_id, GroupHistory())
 
-    def fold(self, log: PartitionLog, end: Offset) -> None:
+    def replay_log(self, log: PartitionLog, end: Offset) -> None:
         """Apply the committed records up to `end`, read from a log that has them."""
         start = self._folded
         self._folded = end
@@ -156,23 +156,23 @@ class OffsetsModel:
             if batch.is_control:
                 marker = decode_marker(batch)
                 ended = self._pending.pop(batch.producer_id, [])
-                for each in ended if marker is not None and marker.committed else ():
-                    self._commit(*each)
+                for commit in ended if marker is not None and marker.committed else ():
+                    self._apply_commit(*commit)
             for record in () if batch.is_control else decode_records(batch):
-                found = decode_record(record.key, record.value)
-                if isinstance(found, OffsetCommitted):
-                    label = (found.group_id, TopicPartition(found.topic, found.partition))
+                decoded = decode_record(record.key, record.value)
+                if isinstance(decoded, OffsetCommitted):
+                    label = (decoded.group_id, TopicPartition(decoded.topic, decoded.partition))
                     if batch.is_transactional:
                         pending = self._pending.setdefault(batch.producer_id, [])
-                        pending.append((label, record.offset, found.value))
+                        pending.append((label, record.offset, decoded.value))
                     else:
-                        self._commit(label, record.offset, found.value)
-                elif isinstance(found, ConsumerRecord | StreamsRecord):
-                    self.consumers.fold(found)
-                elif isinstance(found, GroupMetadata):
-                    self._take_group(found)
+                        self._apply_commit(label, record.offset, decoded.value)
+                elif isinstance(decoded, ConsumerRecord | StreamsRecord):
+                    self.consumers.apply_record(decoded)
+                elif isinstance(decoded, GroupMetadata):
+                    self._apply_group_metadata(decoded)
 
-    def _take_group(self, record: GroupMetadata) -> None:
+    def _apply_group_metadata(self, record: GroupMetadata) -> None:
         """Store when a group became empty, by the clock of its coordinator."""
         self.emptied_ms.pop(record.group_id, None)
         if record.value is None:
@@ -181,19 +181,23 @@ class OffsetsModel:
         elif not record.value.members:
             self.emptied_ms[record.group_id] = record.value.state_timestamp_ms
 
-    def _commit(self, label: Label, place: Offset, value: CommittedOffset | None) -> None:
+    def _apply_commit(
+        self, label: Label, record_offset: Offset, value: CommittedOffset | None
+    ) -> None:
         """Apply a committed offset, unless a later record has set the offset (KAFKA-5247)."""
-        if place > self._places.get(label, -1):
-            self._places[label] = place
+        if record_offset > self._places.get(label, -1):
+            self._places[label] = record_offset
             self.commits.setdefault(label, []).append(value)
 
-    def folded(self) -> dict[Label, CommittedOffset]:
+    def last_committed_offsets(self) -> dict[Label, CommittedOffset]:
         """Return the last committed offset of each group and partition."""
         return {
-            label: found[-1] for label, found in self.commits.items() if found[-1] is not None
+            label: commits[-1]
+            for label, commits in self.commits.items()
+            if commits[-1] is not None
         }
 
-    def enter(self, tenure: object, epoch: LeaderEpoch) -> bool:
+    def register_coordinator(self, tenure: object, epoch: LeaderEpoch) -> bool:
         """Return True if a coordinator is the latest one.
 
         A new coordinator clears the stored state of its predecessor.
@@ -207,21 +211,23 @@ class OffsetsModel:
             self.consumers.seen = {}
         return True
 
-    def commanded(
+    def record_command(
         self, command: MemberCommand, groups: Iterable[ClassicGroup], now_ms: int
     ) -> None:
         """Store a command to the coordinator, and its effects on the member that sent it."""
         self.command = command
         if isinstance(command, (ConsumerHeartbeat, StreamsHeartbeat)):
-            self.consumers.commanded(command, now_ms)
+            self.consumers.record_heartbeat(command, now_ms)
             return
-        self.consumers.heard_classic(command, now_ms)
+        self.consumers.record_classic_request(command, now_ms)
         seen = self.seen.get(command.group_id)
-        group = next((each for each in groups if each.group_id == command.group_id), None)
+        group = next(
+            (candidate for candidate in groups if candidate.group_id == command.group_id), None
+        )
         if seen is None or group is None:
             return
         if isinstance(command, SyncGroup):
-            self._asked(seen, group, command)
+            self._record_sync_group(seen, group, command)
         elif isinstance(command, CommitOffsets) and command.producer is not None:
             return  # TxnOffsetCommit does not renew the session
         elif isinstance(command, (Heartbeat, CommitOffsets)):
@@ -236,7 +242,9 @@ class OffsetsModel:
                 ):
                     seen.fenced[member_id] = None
 
-    def _asked(self, seen: SeenGroup, group: ClassicGroup, command: SyncGroup) -> None:
+    def _record_sync_group(
+        self, seen: SeenGroup, group: ClassicGroup, command: SyncGroup
+    ) -> None:
         """Store that a member has sent SyncGroup, and the assignments if it is the leader."""
         if command.generation_id != group.generation_id:
             return
@@ -251,11 +259,13 @@ class OffsetsModel:
     def observe(self, groups: Iterable[ClassicGroup], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
-            group.group_id: self._seen(self.seen.get(group.group_id), group, now_ms)
+            group.group_id: self._snapshot_group(self.seen.get(group.group_id), group, now_ms)
             for group in groups
         }
 
-    def _seen(self, before: SeenGroup | None, group: ClassicGroup, now_ms: int) -> SeenGroup:
+    def _snapshot_group(
+        self, before: SeenGroup | None, group: ClassicGroup, now_ms: int
+    ) -> SeenGroup:
         longest_ms = group.rebalance_timeout_ms()
         seen = before or SeenGroup(
             group.state, group.generation_id, now_ms, now_ms, longest_ms, longest_ms
@@ -308,13 +318,13 @@ class GroupModel:
         self.partitions: dict[int, OffsetsModel] = {}
         self.busy = False
 
-    def of(self, index: int) -> OffsetsModel:
+    def for_partition(self, index: int) -> OffsetsModel:
         """Return one partition."""
         return self.partitions.setdefault(index, OffsetsModel())
 
-    def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
+    def apply_committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
         """Apply the committed records of `log` up to `end`."""
-        found = self.of(log.partition.partition)
-        found.may_have_lost = found.may_have_lost or may_have_lost
-        if not found.may_have_lost:
-            found.fold(log, end)
+        offsets = self.for_partition(log.partition.partition)
+        offsets.may_have_lost = offsets.may_have_lost or may_have_lost
+        if not offsets.may_have_lost:
+            offsets.replay_log(log, end)

@@ -38,7 +38,7 @@ class DiskFiles(Protocol):
         """Return the names that start with `prefix`."""
 
 
-def sound_ends(disk: DiskFiles) -> dict[str, Offset]:
+def intact_end_offsets(disk: DiskFiles) -> dict[str, Offset]:
     """Return the end offset of each log before its first damage or gap, by directory."""
     ends: dict[str, Offset] = {}
     broken: dict[str, None] = {}
@@ -51,7 +51,7 @@ def sound_ends(disk: DiskFiles) -> dict[str, Offset]:
             broken[directory] = None
             continue
         data = memoryview(disk.content(name))
-        ends[directory], is_whole = _read(data, start)
+        ends[directory], is_whole = _scan_valid_batches(data, start)
         if not is_whole:
             broken[directory] = None
     return ends
@@ -71,7 +71,7 @@ def damaged_files(disk: DiskFiles) -> Iterator[str]:
                 yield name
 
 
-def _read(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
+def _scan_valid_batches(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
     """Return the end offset of a file's valid batches, and whether they fill the file."""
     while rest:
         size = PREFIX_BYTES + int.from_bytes(rest[8:PREFIX_BYTES], signed=True)
@@ -114,8 +114,10 @@ class LogView(NamedTuple):
     def of(cls, log: PartitionLog) -> LogView:
         """Return a view of the log's current state."""
         segments = tuple(
-            SegmentView(each.base_offset, each.next_offset, each.size, each.max_timestamp_ms)
-            for each in log.segments
+            SegmentView(
+                segment.base_offset, segment.next_offset, segment.size, segment.max_timestamp_ms
+            )
+            for segment in log.segments
         )
         producers = {
             producer_id: (entry.last_timestamp_ms, entry.transaction_start is not None)
@@ -181,22 +183,22 @@ class Chain:
     def append(self, batch: Batch) -> Entry:
         """Add a batch at the end; return its entry."""
         before = self.entries[-1].prefix_hash if self.entries else self.root_hash
-        entry = _entry(before, batch)
+        entry = _make_entry(before, batch)
         self.entries.append(entry)
         self._base_offsets.append(entry.base_offset)
         return entry
 
-    def take(self, entries: Sequence[Entry], *, all_gone: bool = False) -> None:
+    def extend(self, entries: Sequence[Entry], *, all_gone: bool = False) -> None:
         """Add entries of another log that continue this one."""
         offsets = [entry.base_offset for entry in entries]
         self.entries += entries
         self._base_offsets += offsets
         self._gone.update(dict.fromkeys(offsets if all_gone else offsets[:-1]))
 
-    def resume(self, old: Chain, end: Offset) -> None:
+    def restore_unreadable_entries(self, old: Chain, end: Offset) -> None:
         """Add the entries up to `end` that this log had before a restart, and cannot read now."""
         entries = old.between(self.end, end)
-        self.take(entries, all_gone=True)
+        self.extend(entries, all_gone=True)
         for entry in entries:
             if entry.base_offset not in old._gone:
                 del self._gone[entry.base_offset]
@@ -206,11 +208,11 @@ class Chain:
         index = bisect_left(self._base_offsets, batch.base_offset)
         before = self.entries[index - 1].prefix_hash if index else self.root_hash
         fields = 3 if is_compacted else 4
-        return [each[:fields] for each in self.entries[index : index + 1]] == [
-            _entry(before, batch)[:fields]
+        return [entry[:fields] for entry in self.entries[index : index + 1]] == [
+            _make_entry(before, batch)[:fields]
         ]
 
-    def thin(self, start: Offset, end: Offset, left: Iterable[Offset]) -> None:
+    def mark_compacted(self, start: Offset, end: Offset, left: Iterable[Offset]) -> None:
         """Store that only the batches at `left` remain between `start` and `end`.
 
         The batches that compaction removed stay entries, because the log still represents them.
@@ -221,21 +223,21 @@ class Chain:
         for offset in left:
             self._gone.pop(offset, None)
 
-    def remaining(self, start: Offset) -> list[Offset]:
+    def uncompacted_offsets(self, start: Offset) -> list[Offset]:
         """Return the base offsets, from `start` on, of the batches that no compaction removed."""
         first = bisect_left(self._base_offsets, start)
         return [offset for offset in self._base_offsets[first:] if offset not in self._gone]
 
-    def cut(self, end: Offset) -> list[Entry]:
+    def truncate(self, end: Offset) -> list[Entry]:
         """Truncate the chain to `end`; return the removed batches, except compacted ones."""
         count = bisect_left(self._base_offsets, end)
         while count and self.entries[count - 1].next_offset > end:
             count -= 1
         removed = self.entries[count:]
         del self.entries[count:], self._base_offsets[count:]
-        return [entry for entry in removed if not self._forget(entry.base_offset)]
+        return [entry for entry in removed if not self._clear_compacted_mark(entry.base_offset)]
 
-    def _forget(self, offset: Offset) -> bool:
+    def _clear_compacted_mark(self, offset: Offset) -> bool:
         was_gone = offset in self._gone
         self._gone.pop(offset, None)
         return was_gone
@@ -249,11 +251,11 @@ class Chain:
 
     def holds(self, entry: Entry) -> bool:
         """Return True if this log is equal to another one up to and including its `entry`."""
-        found = self.at(entry.base_offset)
-        if found is None:
+        own_entry = self.at(entry.base_offset)
+        if own_entry is None:
             # Retention and DeleteRecords remove the start of a log.
             return self.root >= entry.next_offset
-        return found.prefix_hash == entry.prefix_hash
+        return own_entry.prefix_hash == entry.prefix_hash
 
     def between(self, start: Offset, end: Offset) -> list[Entry]:
         """Return the batches from `start` on that end at `end` or before."""
@@ -262,7 +264,7 @@ class Chain:
         return [entry for entry in self.entries[first:last] if entry.next_offset <= end]
 
 
-def _entry(hash_before: int, batch: Batch) -> Entry:
+def _make_entry(hash_before: int, batch: Batch) -> Entry:
     # Python's hash of integers is the same in every process.
     mixed = hash(
         (hash_before, batch.base_offset, batch.last_offset, batch.leader_epoch, batch.crc)
@@ -275,13 +277,13 @@ def readable_batches(log: PartitionLog) -> tuple[list[Batch], bool]:
 
     The second value is True if there is such a batch.
     """
-    found: list[Batch] = []
+    batches: list[Batch] = []
     try:
         for segment in log.segments:
             for batch in segment.all_batches():
                 if log.holes and batch.last_offset >= log.holes[0].start:
-                    return found, True
-                found.append(batch)
+                    return batches, True
+                batches.append(batch)
     except DamagedRecords:
-        return found, True
-    return found, False
+        return batches, True
+    return batches, False

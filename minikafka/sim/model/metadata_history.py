@@ -101,10 +101,10 @@ class MetadataHistory:
                     steps[index + 1],
                     self.image,
                 )
-                self._keep(recorded)
+                self._index_record(recorded)
                 yield recorded
 
-    def _keep(self, recorded: Recorded) -> None:
+    def _index_record(self, recorded: Recorded) -> None:
         record = recorded.record
         if (
             isinstance(record, BrokerRegistered)
@@ -123,7 +123,7 @@ class MetadataHistory:
             self.accepted[key] = (change[1], recorded.before)
 
 
-def note_election(recorded: Recorded) -> None:
+def record_unclean_election(recorded: Recorded) -> None:
     """Store an unclean election, after which another history of the partition is valid.
 
     The model uses the record itself, because the next election may come before any broker has
@@ -140,7 +140,7 @@ def note_election(recorded: Recorded) -> None:
         return
     _, old, new = change
     if len(new.replicas) < len(old.replicas):
-        expected.cap_promises(len(new.replicas))
+        expected.cap_min_isr(len(new.replicas))
     chosen = (*old.isr, *old.elr, NO_LEADER)
     allowed = recorded.after.topic_config(topic.name).unclean_leader_election_enable
     if allowed and new.leader not in chosen and new.recovering:

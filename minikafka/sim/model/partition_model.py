@@ -131,7 +131,9 @@ class PartitionModel:
     given_up: list[tuple[Offset, Offset]] = field(default_factory=list)
     revived: bool = False
 
-    def followed(self, chain: Chain, batch: Batch, source: Chain | None = None) -> list[Entry]:
+    def append_to_chain(
+        self, chain: Chain, batch: Batch, source: Chain | None = None
+    ) -> list[Entry]:
         """Add a batch to a replica's chain; return the new entries.
 
         The entries of preceding batches that compaction has removed come first.
@@ -142,19 +144,21 @@ class PartitionModel:
         """
         if source is not None and self.is_given_up(batch.base_offset) and is_placeholder(batch):
             entries = source.between(chain.end, batch.next_offset)
-            chain.take(entries, all_gone=True)
+            chain.extend(entries, all_gone=True)
             return entries
         if batch.base_offset >= self.compacted_below:
-            missing = self._skipped(chain, batch.base_offset, source)
+            missing = self._append_compacted_entries(chain, batch.base_offset, source)
             return [*missing, chain.append(batch)]
         for history in (self.committed, () if source is None else source.entries):
-            entries = _up_to(history, chain.end, batch)
+            entries = _entries_up_to(history, chain.end, batch)
             if entries:
-                chain.take(entries)
+                chain.extend(entries)
                 return entries
         return [chain.append(batch)]
 
-    def _skipped(self, chain: Chain, start: Offset, source: Chain | None) -> list[Entry]:
+    def _append_compacted_entries(
+        self, chain: Chain, start: Offset, source: Chain | None
+    ) -> list[Entry]:
         """Add and return the entries that compaction removed between a chain and `start`."""
         if chain.end >= start:
             return []
@@ -163,7 +167,7 @@ class PartitionModel:
             last = bisect_left(history, start, key=lambda entry: entry.base_offset)
             missing = list(history[first:last])
             if missing and missing[-1].next_offset <= self.compacted_below:
-                chain.take(missing, all_gone=True)
+                chain.extend(missing, all_gone=True)
                 return missing
         return []
 
@@ -181,7 +185,7 @@ class PartitionModel:
         """Exclusive end of the records that were committed and not lost by a permitted loss."""
         return self.committed[-1].next_offset if self.committed else 0
 
-    def committed_by(self, epoch: LeaderEpoch) -> Offset:
+    def committed_end_at_epoch(self, epoch: LeaderEpoch) -> Offset:
         """Return the end of the committed log before any leader of a later epoch started."""
         later = [offset for other, offset in self.begun.items() if other > epoch]
         return min((*later, self.true_watermark))
@@ -211,12 +215,12 @@ class PartitionModel:
             return last.prefix_hash
         return self.committed_hash(start) or 0
 
-    def note_promise(self, offset: Offset, min_isr: int) -> None:
+    def record_min_isr(self, offset: Offset, min_isr: int) -> None:
         """Store the minimum ISR size with which records from `offset` on are committed."""
         if not self.promises or self.promises[-1][1] != min_isr:
             self.promises.append((offset, min_isr))
 
-    def cap_promises(self, replicas: int) -> None:
+    def cap_min_isr(self, replicas: int) -> None:
         """Store a partition's new number of replicas, which limits the number of failures."""
         self.promises = [(offset, min(count, replicas)) for offset, count in self.promises]
 
@@ -227,7 +231,9 @@ class PartitionModel:
         shutdowns of all but one of these replicas. A replica counts as failed from its unclean
         shutdown until it is in the ISR again, because it may have lost data.
         """
-        index = bisect_right(self.promises, entry.base_offset, key=lambda each: each[0]) - 1
+        index = (
+            bisect_right(self.promises, entry.base_offset, key=lambda promise: promise[0]) - 1
+        )
         min_isr = self.promises[index][1] if index >= 0 else 1
         return min_isr - sum(end >= entry.next_offset for end in self.unclean.values())
 
@@ -249,13 +255,13 @@ class PartitionModel:
         index = bisect_right(self.committed, offset, key=lambda entry: entry.next_offset)
         return self.committed[index - 1] if index else None
 
-    def first_lacking(self, chain: Chain) -> Offset:
+    def first_missing_offset(self, chain: Chain) -> Offset:
         """Return the offset of the first committed batch that `chain` lacks, or -1."""
         return next(
             (entry.base_offset for entry in self.committed if not chain.holds(entry)), -1
         )
 
-    def lost_late(self, entries: Iterable[Entry]) -> None:
+    def permit_deposed_leader_losses(self, entries: Iterable[Entry]) -> None:
         """Count a deposed leader's commits as lost if the committed log lacks them.
 
         The unclean election of the new leader permits the loss of the records that it lacks.
@@ -273,7 +279,7 @@ class PartitionModel:
         self.permitted_losses += len(entries)
         self.lost += [(entry.base_offset, entry.next_offset) for entry in entries]
 
-    def give_up(self, chain: Chain, start: Offset, end: Offset) -> None:
+    def record_abandoned_range(self, chain: Chain, start: Offset, end: Offset) -> None:
         """Store that a user has deleted the damaged bytes of a hole that no replica can fill."""
         self.given_up.append((start, end))
         self.permit_loss(chain.between(start, end))
@@ -302,7 +308,7 @@ class PartitionModel:
             if entry.next_offset <= root and self.disk_lost(broker, entry)
         ]
 
-    def forget_lacking(self, chain: Chain, epoch: LeaderEpoch) -> int:
+    def drop_lost_commits(self, chain: Chain, epoch: LeaderEpoch) -> int:
         """Remove and count the committed batches that `chain` lacks after a permitted loss.
 
         Args:
@@ -389,7 +395,7 @@ class ClusterModel:
         self.transactions = TransactionModel()
         self._stopped: dict[BrokerId, bool] = {}
 
-    def started(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
+    def record_start(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
         """Store a start, and whether the previous process ended without a clean shutdown."""
         unclean = not self._stopped.get(broker, True)
         self._stopped[broker] = False
@@ -402,13 +408,13 @@ class ClusterModel:
                 before = partition.unclean.get(broker, 0)
                 partition.unclean[broker] = max(before, chain.end)
 
-    def disk_changed(self, broker: BrokerId, ends: Mapping[str, Offset]) -> None:
+    def on_disk_changed(self, broker: BrokerId, ends: Mapping[str, Offset]) -> None:
         """Store the end offsets of a disk's logs after a loss; `ends` is by directory."""
         for partition in self.partitions.values():
             if broker in partition.chains:
                 partition.kept[broker] = ends.get(partition.name, 0)
 
-    def disk_replaced(self, broker: BrokerId) -> None:
+    def on_disk_replaced(self, broker: BrokerId) -> None:
         """Store that a stopped broker now has an empty disk."""
         if broker not in self.disks:
             return  # the run checks no invariants, or the disk is still empty
@@ -419,16 +425,20 @@ class ClusterModel:
         for partition in self.partitions.values():
             partition.closed_at.pop(broker, None)
 
-    def disk_damaged(self, broker: BrokerId) -> None:
+    def on_disk_damaged(self, broker: BrokerId) -> None:
         """Store that a stopped broker's logs are damaged. That permits no loss."""
         self.has_had_damage = True
-        hosted = [each for each in self.partitions.values() if broker in each.chains]
+        hosted = [
+            partition for partition in self.partitions.values() if broker in partition.chains
+        ]
         # The record of a shutdown may lack a log that the process has not opened.
-        is_recorded = all(each.internal or broker in each.closed_at for each in hosted)
+        is_recorded = all(
+            partition.internal or broker in partition.closed_at for partition in hosted
+        )
         if self.is_stopped_cleanly(broker) and is_recorded:
             self.damaged[broker] = None
 
-    def disk_restored(self, broker: BrokerId) -> None:
+    def on_disk_restored(self, broker: BrokerId) -> None:
         """Store that a stopped broker has an old backup, which counts as an unclean shutdown."""
         self._stopped[broker], self.has_had_damage = False, True
 
@@ -438,12 +448,12 @@ class ClusterModel:
         is_unclean = self.unclean_starts.get(lifecycle.incarnation_id, False)
         return is_unclean and lifecycle.previous_broker_epoch >= 0
 
-    def stopped(self, broker: BrokerId) -> None:
+    def record_clean_shutdown(self, broker: BrokerId) -> None:
         """Store a clean shutdown."""
         self._stopped[broker] = True
         for partition in self.partitions.values():
             chain = partition.chains.get(broker)
-            is_open = chain is not None and self.hosted(broker, chain.log) is not None
+            is_open = chain is not None and self.hosted_partition(broker, chain.log) is not None
             if chain is not None and is_open:
                 partition.closed_at[broker] = chain.log.log_end_offset
             else:
@@ -456,11 +466,11 @@ class ClusterModel:
     def partition(self, log: PartitionLog) -> PartitionModel:
         """Return the model of a log's partition."""
         key = (log.topic_id, log.partition.partition)
-        found = self.partitions.get(key)
-        if found is None:
+        model = self.partitions.get(key)
+        if model is None:
             internal = log.topic_id == CLUSTER_METADATA_TOPIC_ID
-            found = self.partitions[key] = PartitionModel(str(log.partition), internal)
-        return found
+            model = self.partitions[key] = PartitionModel(str(log.partition), internal)
+        return model
 
     def metadata_log(self, broker: BrokerId) -> PartitionLog:
         """Return a broker's metadata log, which exists from its start on."""
@@ -484,7 +494,7 @@ class ClusterModel:
         state = self.state(topic_id, index)
         return () if state is None else state.isr
 
-    def hosted(self, broker: BrokerId, log: PartitionLog) -> Partition | None:
+    def hosted_partition(self, broker: BrokerId, log: PartitionLog) -> Partition | None:
         """Return a log's partition on the latest incarnation of a broker, or None."""
         living = self.brokers.get(broker)
         if living is None:
@@ -494,17 +504,17 @@ class ClusterModel:
             return None
         return partition
 
-    def leader(self, place: TopicPartition) -> Broker | None:
+    def leader(self, partition: TopicPartition) -> Broker | None:
         """Return the broker that leads a partition in the newest committed metadata, or None."""
-        state = None if self.image is None else self.image.partition(place)
+        state = None if self.image is None else self.image.partition(partition)
         return None if state is None else self.brokers.get(state.leader)
 
-    def led(self, place: TopicPartition) -> Partition | None:
+    def leader_replica(self, partition: TopicPartition) -> Partition | None:
         """Return the replica of a partition on its `leader`, or None."""
-        broker = self.leader(place)
-        return None if broker is None else broker.replicas.partition(place)
+        broker = self.leader(partition)
+        return None if broker is None else broker.replicas.partition(partition)
 
-    def complete(self, topic_id: TopicId, index: int) -> int:
+    def count_isr_and_elr(self, topic_id: TopicId, index: int) -> int:
         """Return the size of ISR plus ELR: the replicas that count as complete."""
         image = self.image
         topic = None if image is None else image.topic_by_id(topic_id)
@@ -545,7 +555,7 @@ class ClusterModel:
         return any(partition.may_have_lost for partition in self.partitions.values())
 
 
-def _up_to(history: Sequence[Entry], start: Offset, batch: Batch) -> list[Entry]:
+def _entries_up_to(history: Sequence[Entry], start: Offset, batch: Batch) -> list[Entry]:
     """Return the entries from `start` through `batch`; none if `history` lacks the batch."""
     # DeleteRecords can make a log start inside a batch.
     first = bisect_right(history, start, key=lambda entry: entry.next_offset)

@@ -72,14 +72,16 @@ class TrueShare:
         """Return the committed number of deliveries of a record."""
         return self.states.get(offset, (0, 0))[0]
 
-    def take(self, batches: Iterable[StateBatch], start_offset: Offset) -> None:
+    def apply_batches(self, batches: Iterable[StateBatch], start_offset: Offset) -> None:
         """Apply committed states, without those below the start offset."""
         for first, last, state, count in batches:
             for offset in range(max(first, start_offset), last + 1):
                 self.states[offset] = max(self.states.get(offset, (0, 0)), (count, state))
         if start_offset > self.start_offset:
             self.start_offset = start_offset
-            self.states = {at: each for at, each in self.states.items() if at >= start_offset}
+            self.states = {
+                at: delivery for at, delivery in self.states.items() if at >= start_offset
+            }
 
 
 class ShareModel:
@@ -100,19 +102,19 @@ class ShareModel:
         self.may_have_lost = False
         self._folded: dict[int, Offset] = {}
 
-    def of(self, key: ShareKey) -> TrueShare:
+    def for_key(self, key: ShareKey) -> TrueShare:
         """Return one share-partition."""
         return self.shares.setdefault(key, TrueShare())
 
-    def spoke(self, key: ShareKey, offsets: Iterable[Offset]) -> None:
+    def release_leases(self, key: ShareKey, offsets: Iterable[Offset]) -> None:
         """Release records, because a member is about to acknowledge them."""
-        holds = self.of(key).holds
+        holds = self.for_key(key).holds
         for offset in offsets:
             holds.pop(offset, None)
 
     # --- the log ---------------------------------------------------------------------------
 
-    def committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
+    def apply_committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
         """Apply the committed records of a state partition's `log` up to `end`."""
         self.may_have_lost = self.may_have_lost or may_have_lost
         if self.may_have_lost:
@@ -120,16 +122,16 @@ class ShareModel:
         index = log.partition.partition
         start = self._folded.get(index, 0)
         self._folded[index] = end
-        for record in _records(log, start, end):
-            self._fold(record)
+        for record in _read_share_records(log, start, end):
+            self._apply_record(record)
 
-    def _fold(self, record: ShareRecord) -> None:
+    def _apply_record(self, record: ShareRecord) -> None:
         key = record.key
         value = record.value
         if value is None:
             self.shares.pop(key, None)
             return
-        share = self.of(key)
+        share = self.for_key(key)
         if isinstance(value, StoredUpdate):
             state_epoch = share.state_epoch
             start = value.start_offset
@@ -144,9 +146,9 @@ class ShareModel:
         if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
             # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0
-        self._compare(record, share, state_epoch, start)
+        self._check_no_regression(record, share, state_epoch, start)
         share.leader_epoch = max(share.leader_epoch, value.leader_epoch)
-        share.take(value.batches, start)
+        share.apply_batches(value.batches, start)
         undone = next((at for at in share.told if not share.is_done(at)), None)
         if undone is not None:
             self.wrong.append(
@@ -154,7 +156,7 @@ class ShareModel:
                 f"{share.states.get(undone)}"
             )
 
-    def _compare(
+    def _check_no_regression(
         self, record: ShareRecord, share: TrueShare, state_epoch: int, start: Offset
     ) -> None:
         key = record.key
@@ -169,11 +171,11 @@ class ShareModel:
             self.wrong.append(f"{key}: start offset {start} follows {share.start_offset}")
 
 
-def _records(log: PartitionLog, start: Offset, end: Offset) -> Iterator[ShareRecord]:
+def _read_share_records(log: PartitionLog, start: Offset, end: Offset) -> Iterator[ShareRecord]:
     while start < end:
         batch = log.read(start, 1, end, at_least_one=True).batches[0]
         start = batch.next_offset
         for record in () if batch.is_control else decode_records(batch):
-            found = decode_share_record(record.key, record.value)
-            if isinstance(found, (ShareSnapshot, ShareUpdate)):
-                yield found
+            decoded = decode_share_record(record.key, record.value)
+            if isinstance(decoded, (ShareSnapshot, ShareUpdate)):
+                yield decoded

@@ -78,7 +78,7 @@ class TransactionModel:
         """Stop checking if a partition of `__transaction_state` may have lost records."""
         self.may_have_lost = self.may_have_lost or may_have_lost
 
-    def committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
+    def apply_committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
         """Apply the committed records of `log` up to `end`, and yield a step for each."""
         index = log.partition.partition
         start = self._ends.get(index, 0)
@@ -87,15 +87,15 @@ class TransactionModel:
             batch = log.read(start, 1, end, at_least_one=True).batches[0]
             start = batch.next_offset
             for record in () if batch.is_control else decode_records(batch):
-                found = decode_transaction(record.key, record.value)
-                if found is not None:
-                    step = self._step(found)
+                decoded = decode_transaction(record.key, record.value)
+                if decoded is not None:
+                    step = self._apply_record(decoded)
                     now_ms = batch.max_timestamp_ms
-                    last_ms = self._used_ms.get(found.transactional_id, now_ms)
-                    self._used_ms[found.transactional_id] = now_ms
+                    last_ms = self._used_ms.get(decoded.transactional_id, now_ms)
+                    self._used_ms[decoded.transactional_id] = now_ms
                     yield step._replace(idle_ms=now_ms - last_ms)
 
-    def _step(self, record: TransactionRecord) -> TransactionStep:
+    def _apply_record(self, record: TransactionRecord) -> TransactionStep:
         transactional_id = record.transactional_id
         after = record.metadata
         before = self.known.get(transactional_id)
@@ -121,7 +121,7 @@ class TransactionModel:
         known = None if transactional_id is None else self.known.get(transactional_id)
         return known if known is not None and known.producer_id == producer_id else None
 
-    def undecided(self) -> str | None:
+    def first_unfinished_transaction(self) -> str | None:
         """Return a transaction that is ongoing, or whose markers are not all written."""
         for transactional_id, known in self.known.items():
             if known.state in (*PREPARED, TransactionState.ONGOING):

@@ -12,13 +12,13 @@ from typing import Any
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.sim.engine.trace import printable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
-from minikafka.sim.stories.story import lost_record, step_words
+from minikafka.sim.stories.story import describe_step, lost_record
 
 STEPS_MAX = 200_000
 """The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
 
 
-def run_picture(
+def render_run_picture(
     steps: Sequence[ClusterStep],
     title: str,
     *,
@@ -36,15 +36,15 @@ def run_picture(
     shown = [step for step in steps if not _is_repetition(step)][-STEPS_MAX:]
     kinds = sorted({step.kind for step in shown})
     partitions = sorted({step.partition for step in shown if step.partition is not None})
-    chosen = record or _interesting_record(shown)
+    chosen = record or _pick_record_to_show(shown)
     model: dict[str, Any] = {
         "title": title,
         "text": text,
         "kinds": kinds,
-        "partitions": [f"{each.topic}-{each.partition}" for each in partitions],
+        "partitions": [f"{partition.topic}-{partition.partition}" for partition in partitions],
         "brokers": sorted({step.broker for step in shown if step.broker >= 0}),
         "record": None if chosen is None else [partitions.index(chosen[0]), chosen[1]],
-        "steps": _rows(shown, kinds, partitions),
+        "steps": _step_rows(shown, kinds, partitions),
     }
     page = files("minikafka.sim").joinpath("picture", "picture.html").read_text("utf-8")
     parts = {
@@ -55,10 +55,10 @@ def run_picture(
         "data": json.dumps(model, separators=(",", ":")).replace("<", "\\u003c"),
     }
     # In one pass, because a title may have the name of another part.
-    return re.sub(r"\{\{(title|style|script|data)\}\}", lambda found: parts[found[1]], page)
+    return re.sub(r"\{\{(title|style|script|data)\}\}", lambda match: parts[match[1]], page)
 
 
-def _rows(
+def _step_rows(
     steps: Sequence[ClusterStep], kinds: Sequence[str], partitions: Sequence[TopicPartition]
 ) -> list[list[Any]]:
     """Return the steps as short arrays; picture.html names the columns."""
@@ -76,7 +76,7 @@ def _rows(
             step.epoch,
             list(step.isr),
             int(step.unclean),
-            step_words(step),
+            describe_step(step),
         ]
         for step in steps
     ]
@@ -90,19 +90,19 @@ def _is_repetition(step: ClusterStep) -> bool:
     )
 
 
-def _interesting_record(steps: Sequence[ClusterStep]) -> tuple[TopicPartition, int] | None:
+def _pick_record_to_show(steps: Sequence[ClusterStep]) -> tuple[TopicPartition, int] | None:
     """Return an acknowledged record that was lost, or else the last one that a client wrote."""
-    found = lost_record(steps)
+    chosen_step = lost_record(steps)
     acknowledged: dict[TopicPartition | None, int] = {}
-    for step in () if found is not None else steps:
+    for step in () if chosen_step is not None else steps:
         if step.partition is None or step.partition.topic.startswith("__"):
             continue
         if step.kind == "acknowledged":
             acknowledged[step.partition] = max(acknowledged.get(step.partition, 0), step.end)
         elif step.kind == "stored":
-            found = step
+            chosen_step = step
             if step.start < acknowledged.get(step.partition, 0):
                 break  # another record has replaced an acknowledged record
-    if found is None or found.partition is None:
+    if chosen_step is None or chosen_step.partition is None:
         return None
-    return found.partition, found.start
+    return chosen_step.partition, chosen_step.start

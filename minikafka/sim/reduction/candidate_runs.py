@@ -90,23 +90,23 @@ class CandidateRuns:
         """Number of runs whose result has influenced the search."""
         return len(self._counted)
 
-    def first(self, sources: Sequence[str]) -> tuple[int, Report] | None:
+    def first_failing(self, sources: Sequence[str]) -> tuple[int, Report] | None:
         """Return the index and the report of the first candidate that fails alike, or None.
 
         Raises:
             Exhausted: the budget is used up.
         """
-        numbers = [self._number(source) for source in sources]
+        numbers = [self._enqueue_candidate(source) for source in sources]
         for index, number in enumerate(numbers):
-            report = self._report(number)
+            report = self._wait_for_report(number)
             if report.violations == self._violations:
-                self._forget_waiting()
+                self._drop_queued_candidates()
                 return index, report
         return None
 
     def passes(self, source: str) -> bool:
         """Return True if a test passes. Runs the test even if the budget is used up."""
-        number = self._number(source)
+        number = self._enqueue_candidate(source)
         while number not in self._reports:
             report = next(self._running, None)
             if report is None:  # Ctrl-C has ended the runs
@@ -114,7 +114,7 @@ class CandidateRuns:
             self._reports[report.seed] = report
         return self._reports[number].ok
 
-    def _forget_waiting(self) -> None:
+    def _drop_queued_candidates(self) -> None:
         """Drop the candidates that have not started, because a smaller one has failed."""
         waiting = self._numbers.waiting
         self._known = {
@@ -122,7 +122,7 @@ class CandidateRuns:
         }
         waiting.clear()
 
-    def _number(self, source: str) -> int:
+    def _enqueue_candidate(self, source: str) -> int:
         number = self._known.get(source)
         if number is None:
             number = self._known[source] = self._made
@@ -131,7 +131,7 @@ class CandidateRuns:
             self._numbers.waiting.append(number)
         return number
 
-    def _report(self, number: int) -> Report:
+    def _wait_for_report(self, number: int) -> Report:
         if number in self._counted:
             return self._reports[number]
         # The first run shows whether there is anything to shrink.

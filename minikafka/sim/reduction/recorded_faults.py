@@ -65,17 +65,19 @@ class _Recorder:
     def __init__(self, simulation: Simulation, kind: Callable[..., Any], number: int) -> None:
         self._loop = simulation.loop
         self._kind = kind
-        self._whole = self._timed(KindCall(kind.__module__, kind.__qualname__, number))
+        self._whole = self._with_current_time(
+            KindCall(kind.__module__, kind.__qualname__, number)
+        )
         self._steps: list[TimedFault] = []
         self.is_whole = False
 
-    def _timed(self, fault: Fault | KindCall) -> TimedFault:
+    def _with_current_time(self, fault: Fault | KindCall) -> TimedFault:
         """Add the time for `Simulation.at`: now, minus the slack that its timer adds."""
         return TimedFault(round((self._loop.now_ns - TIMER_SLACK_NS) / NS, 9), fault)
 
     def add(self, fault: Fault) -> None:
         """Add a fault that the kind causes now."""
-        self._steps.append(self._timed(fault))
+        self._steps.append(self._with_current_time(fault))
 
     def result(self) -> RecordedKind:
         """Return the kind with its faults so far."""
@@ -94,13 +96,13 @@ _UNREPEATABLE = (
 """A kind that calls one of these methods acts as a client, and is repeated as a whole."""
 
 
-def _record(fault: Fault) -> None:
+def _record_fault(fault: Fault) -> None:
     recorder = _RECORDER.get()
     if recorder is not None and not isinstance(fault, BrokerEvent):
         recorder.add(fault)
 
 
-def _marking(original: Callable[..., Any]) -> Callable[..., Any]:
+def _wrap_as_unrepeatable(original: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a method so that it marks the calling kind as unrepeatable."""
 
     @wraps(original)
@@ -114,7 +116,9 @@ def _marking(original: Callable[..., Any]) -> Callable[..., Any]:
 
 
 @contextmanager
-def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[RecordedKind]]:
+def record_faults(
+    *, whole: Callable[[Callable[..., Any]], bool]
+) -> Iterator[list[RecordedKind]]:
     """Record the faults of the runs in this block. The list is filled when the block ends.
 
     Recording does not change the runs.
@@ -125,30 +129,36 @@ def recording(*, whole: Callable[[Callable[..., Any]], bool]) -> Iterator[list[R
     """
     recorders: list[_Recorder] = []
 
-    def begin(
+    def start_fault(
         simulation: Simulation, kind: Callable[..., Any], draws: Random
     ) -> Coroutine[Any, Any, Any]:
-        if _record not in simulation.on_fault:
-            simulation.on_fault.append(_record)
+        if _record_fault not in simulation.on_fault:
+            simulation.on_fault.append(_record_fault)
 
-        async def recorded() -> None:
+        async def run_and_record() -> None:
             recorder = _Recorder(simulation, kind, len(recorders))
             recorders.append(recorder)
             recorder.is_whole = whole(kind)
             _RECORDER.set(recorder)
             await kind(simulation, draws)
 
-        return recorded()
+        return run_and_record()
 
     kinds: list[RecordedKind] = []
     with ExitStack() as patches:
-        patches.enter_context(patch.object(Simulation, "_fault", begin))
+        patches.enter_context(patch.object(Simulation, "_fault_coroutine", start_fault))
         for owner, name in _UNREPEATABLE:
-            patches.enter_context(patch.object(owner, name, _marking(getattr(owner, name))))
+            patches.enter_context(
+                patch.object(owner, name, _wrap_as_unrepeatable(getattr(owner, name)))
+            )
         try:
             yield kinds
         finally:
-            kinds += [found for each in recorders if (found := each.result()).steps]
+            kinds += [
+                recorded_kind
+                for recorder in recorders
+                if (recorded_kind := recorder.result()).steps
+            ]
 
 
 def load_job(job: dict[str, Any]) -> None:
@@ -175,10 +185,10 @@ def run_recorded(
         own_whole: record each user-defined fault as one call of its function.
     """
 
-    def whole(kind: Any) -> bool:
+    def is_recorded_as_call(kind: Any) -> bool:
         return own_whole and not kind.__module__.startswith("minikafka.")
 
-    with recording(whole=whole) as faults:
+    with record_faults(whole=is_recorded_as_call) as faults:
         report = Job(**job).run(seed, trace_file)
     Path(output).write_bytes(pickle.dumps(tuple(faults)))
     return report
@@ -206,9 +216,9 @@ def run_candidate(
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     (test,) = (
-        each
-        for name, each in vars(module).items()
-        if name.startswith("test_") and hasattr(each, "simulation")
+        function
+        for name, function in vars(module).items()
+        if name.startswith("test_") and hasattr(function, "simulation")
     )
     report: Report = test.simulation.run_seed(test.simulation.seeds[0], trace_file)
     return replace(report, seed=number)

@@ -44,17 +44,17 @@ _END_S = 1.0
 _WITHOUT_BUG = "Without `mutate`, which plants a bug, the test passes."
 
 
-def minimized(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def minimize(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return a subset of `items` that still fails, and from which no item can be removed.
 
     Args:
         items: the items with which the run fails.
         first_failing: tests several lists, the shortest of them first.
     """
-    return _without_single_items(_bisected(items, first_failing), first_failing)
+    return _remove_unneeded_items(_bisect_needed_items(items, first_failing), first_failing)
 
 
-def _bisected(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def _bisect_needed_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return the items that a failure needs, if it needs each of them in every case.
 
     The shortest failing tail begins with such an item. The search starts at the end, because
@@ -62,7 +62,7 @@ def _bisected(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]
     """
     needed: list[T] = []
     while items:
-        size = _shortest_tail(items, needed, first_failing)
+        size = _shortest_failing_tail(items, needed, first_failing)
         if not size:
             break
         needed.append(items[-size])
@@ -70,7 +70,7 @@ def _bisected(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]
     return needed
 
 
-def _shortest_tail(
+def _shortest_failing_tail(
     items: Sequence[T], needed: Sequence[T], first_failing: FirstFailing[T]
 ) -> int:
     """Return how many of the last items fail together with those that are needed."""
@@ -78,28 +78,32 @@ def _shortest_tail(
     fails = len(items)
     sizes = [0, *(1 << power for power in range(len(items).bit_length()))]
     while sizes := [size for size in dict.fromkeys(sizes) if passes < size < fails]:
-        found = first_failing([[*needed, *items[len(items) - size :]] for size in sizes])
-        if found != 0:
-            passes = sizes[-1 if found is None else found - 1]
-        if found is not None:
-            fails = sizes[found]
+        failing_index = first_failing(
+            [[*needed, *items[len(items) - size :]] for size in sizes]
+        )
+        if failing_index != 0:
+            passes = sizes[-1 if failing_index is None else failing_index - 1]
+        if failing_index is not None:
+            fails = sizes[failing_index]
         # Two tests at a time: most machines can run both at once.
         third = max((fails - passes) // 3, 1)
         sizes = [passes + third, fails - third]
     return fails
 
 
-def _without_single_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def _remove_unneeded_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Remove smaller and smaller parts, until no single item can be removed."""
     parts = 2
     while len(items) > 1:
-        chunks = _chunks(items, parts)
+        chunks = _split_into_chunks(items, parts)
         # With two parts, the complements are the same lists as the parts.
-        rests = [_without(chunks, index) for index in range(parts)] if parts > 2 else []
-        found = first_failing([*chunks, *rests])
-        if found is not None:
-            items = [*chunks, *rests][found]
-            parts = 2 if found < len(chunks) else max(parts - 1, 2)
+        rests = (
+            [_items_without_chunk(chunks, index) for index in range(parts)] if parts > 2 else []
+        )
+        failing_index = first_failing([*chunks, *rests])
+        if failing_index is not None:
+            items = [*chunks, *rests][failing_index]
+            parts = 2 if failing_index < len(chunks) else max(parts - 1, 2)
         elif parts < len(items):
             parts = min(2 * parts, len(items))
         else:
@@ -108,13 +112,13 @@ def _without_single_items(items: Sequence[T], first_failing: FirstFailing[T]) ->
     return items
 
 
-def _chunks(items: Sequence[T], parts: int) -> list[Sequence[T]]:
+def _split_into_chunks(items: Sequence[T], parts: int) -> list[Sequence[T]]:
     """Cut a list into parts of nearly equal size, the last one first."""
     ends = [len(items) * part // parts for part in range(parts + 1)]
     return [items[start:end] for start, end in pairwise(ends)][::-1]
 
 
-def _without(chunks: Sequence[Sequence[T]], index: int) -> Sequence[T]:
+def _items_without_chunk(chunks: Sequence[Sequence[T]], index: int) -> Sequence[T]:
     """Return all items but those of one chunk, in their order."""
     kept = [chunk for number, chunk in enumerate(chunks) if number != index]
     return [item for chunk in reversed(kept) for item in chunk]
@@ -178,8 +182,10 @@ def shrink(
         with closing(runs):
             search = _Search(runs, frame, failed)
             for own_whole in (False, True):
-                faults = _recorded(job, failed, Path(folder, "faults"), own_whole=own_whole)
-                if search.begins(faults):
+                faults = _rerun_and_record_faults(
+                    job, failed, Path(folder, "faults"), own_whole=own_whole
+                )
+                if search.reproduces_with(faults):
                     break
             else:
                 raise NotRepeated(
@@ -188,13 +194,13 @@ def shrink(
                 )
             is_complete = search.run(edits)
             test = replace(search.best, why=search.report.sentence)
-            cluster = {name: each for name, each in test.cluster.items() if name != "mutate"}
+            cluster = {name: value for name, value in test.cluster.items() if name != "mutate"}
             if cluster != test.cluster and runs.passes(replace(test, cluster=cluster).source()):
                 test = replace(test, why=f"{test.why}\n\n{_WITHOUT_BUG}")
             return ShrinkResult(test, search.report, len(faults), runs.count, is_complete)
 
 
-def _recorded(
+def _rerun_and_record_faults(
     job: Job, failed: Report, output: Path, *, own_whole: bool
 ) -> tuple[RecordedKind, ...]:
     """Run the seed again, and return its faults."""
@@ -217,23 +223,25 @@ class _Search:
         self.report = failed
         self._runs = runs
 
-    def begins(self, faults: tuple[RecordedKind, ...]) -> bool:
+    def reproduces_with(self, faults: tuple[RecordedKind, ...]) -> bool:
         """Return True if the run fails alike with the calls of its faults."""
         whole = replace(self.best, faults=faults)
-        return self._first([*self._sooner(whole), whole]) is not None
+        return self._adopt_first_failing([*self._shortened_tests(whole), whole]) is not None
 
     def run(self, edits: Sequence[Edit]) -> bool:
         """Look for smaller tests; return False if the budget or Ctrl-C has ended the search."""
         try:
-            self._minimize(_kinds(self.best.faults), other_seeds=_OTHER_SEEDS)
+            self._minimize(_group_by_kind(self.best.faults), other_seeds=_OTHER_SEEDS)
             self._minimize([(fault,) for fault in self.best.faults])
-            self._first([_rounded(self.best, digits) for digits in _DIGITS])
-            self._edit(edits)
+            self._adopt_first_failing(
+                [_round_test_numbers(self.best, digits) for digits in _DIGITS]
+            )
+            self._apply_edits(edits)
             if self.best.clients:
                 self._minimize_config()
-            self._minimize([(each,) for each in self.best.faults], other_seeds=_OTHER_SEEDS)
-            self._minimize([(each,) for each in _single_steps(self.best.faults)])
-            self._first(self._sooner(self.best))
+            self._minimize([(fault,) for fault in self.best.faults], other_seeds=_OTHER_SEEDS)
+            self._minimize([(fault,) for fault in _split_into_single_steps(self.best.faults)])
+            self._adopt_first_failing(self._shortened_tests(self.best))
         except (Exhausted, KeyboardInterrupt):
             return False
         return True
@@ -249,57 +257,64 @@ class _Search:
 
         def first_failing(parts: Sequence[Sequence[tuple[RecordedKind, ...]]]) -> int | None:
             for seed in range(self.best.seed, self.best.seed + other_seeds + 1):
-                tests = [replace(self.best, seed=seed, faults=_joined(part)) for part in parts]
-                found = self._first(tests)
-                if found is not None:
-                    return found
+                tests = [
+                    replace(self.best, seed=seed, faults=_merge_by_time(part)) for part in parts
+                ]
+                index = self._adopt_first_failing(tests)
+                if index is not None:
+                    return index
             return None
 
         if groups:
-            minimized(groups, first_failing)
+            minimize(groups, first_failing)
 
-    def _first(self, tests: Sequence[WrittenTest]) -> int | None:
+    def _adopt_first_failing(self, tests: Sequence[WrittenTest]) -> int | None:
         """Make the first test that fails alike the best one; return its index, or None."""
         # Limit the time, because a run that does not fail would take long.
         limit_s = round(self.report.virtual_s * 1.1 + 4)
-        found = self._runs.first([test.source(time_limit_s=limit_s) for test in tests])
-        if found is None:
+        failure = self._runs.first_failing(
+            [test.source(time_limit_s=limit_s) for test in tests]
+        )
+        if failure is None:
             return None
-        index, self.report = found
+        index, self.report = failure
         self.best = tests[index]
         return index
 
-    def _sooner(self, test: WrittenTest) -> list[WrittenTest]:
+    def _shortened_tests(self, test: WrittenTest) -> list[WrittenTest]:
         """Return tests that end soon after the failure, the shortest one first."""
         failed_s = self.report.virtual_s
         seconds = test.clients.get("seconds")
         if seconds is None:
-            faults = [each for each in test.faults if each.steps[0].seconds < failed_s]
+            faults = [fault for fault in test.faults if fault.steps[0].seconds < failed_s]
             return [replace(test, faults=tuple(faults))]
         if failed_s < seconds:
-            return [_ended(test, ceil(failed_s + _END_S))]
+            return [_truncate_test(test, ceil(failed_s + _END_S))]
         # The checks at the end of the run found the failure, so it may have begun at any time.
         last_s = max((step.seconds for step in test.steps), default=0.0)
         ends = {ceil(seconds / part) for part in _PARTS} | {ceil(last_s + _END_S)}
         if min(failed_s - seconds, test.clients.get("patience_s", inf)) > _PATIENCE_S:
             test = replace(test, clients={**test.clients, "patience_s": _PATIENCE_S})
-        return [_ended(test, end) for end in sorted(ends) if end < seconds]
+        return [_truncate_test(test, end) for end in sorted(ends) if end < seconds]
 
-    def _edit(self, edits: Sequence[Edit]) -> None:
+    def _apply_edits(self, edits: Sequence[Edit]) -> None:
         """Apply each edit after which the run still fails alike."""
         while edits:
             edited = [(number, edit(self.best)) for number, edit in enumerate(edits, 1)]
             tests = [(number, test) for number, test in edited if test not in (None, self.best)]
-            found = self._first([test for _, test in tests if test is not None])
-            if found is None:
+            index = self._adopt_first_failing([test for _, test in tests if test is not None])
+            if index is None:
                 return
-            edits = edits[tests[found][0] :]
+            edits = edits[tests[index][0] :]
 
     def _minimize_config(self) -> None:
         """Remove the configs without which the run still fails alike."""
         config = tuple(self.best.cluster.get("config", {}).items())
         if config:
-            minimized(config, lambda parts: self._first([*map(self._with_config, parts)]))
+            minimize(
+                config,
+                lambda parts: self._adopt_first_failing([*map(self._with_config, parts)]),
+            )
 
     def _with_config(self, items: Sequence[tuple[str, object]]) -> WrittenTest:
         others = {name: value for name, value in self.best.cluster.items() if name != "config"}
@@ -308,48 +323,50 @@ class _Search:
         )
 
 
-def _ended(test: WrittenTest, seconds: int) -> WrittenTest:
+def _truncate_test(test: WrittenTest, seconds: int) -> WrittenTest:
     """Return the test with clients that end sooner, without the faults after that."""
-    faults = tuple(each for each in test.faults if each.steps[0].seconds < seconds)
+    faults = tuple(fault for fault in test.faults if fault.steps[0].seconds < seconds)
     return replace(test, clients={**test.clients, "seconds": seconds}, faults=faults)
 
 
-def _kinds(faults: Sequence[RecordedKind]) -> list[tuple[RecordedKind, ...]]:
+def _group_by_kind(faults: Sequence[RecordedKind]) -> list[tuple[RecordedKind, ...]]:
     """Group the faults by kind. The rarest kind comes last, so it is tried first."""
     kinds = dict.fromkeys(fault.kind for fault in faults)
-    groups = [tuple(each for each in faults if each.kind == kind) for kind in kinds]
+    groups = [tuple(fault for fault in faults if fault.kind == kind) for kind in kinds]
     return sorted(groups, key=len, reverse=True)
 
 
-def _joined(groups: Sequence[tuple[RecordedKind, ...]]) -> tuple[RecordedKind, ...]:
+def _merge_by_time(groups: Sequence[tuple[RecordedKind, ...]]) -> tuple[RecordedKind, ...]:
     """Return all faults of some groups, ordered by time."""
     faults = [fault for group in groups for fault in group]
     return tuple(sorted(faults, key=lambda fault: fault.steps[0].seconds))
 
 
-def _single_steps(faults: Sequence[RecordedKind]) -> list[RecordedKind]:
+def _split_into_single_steps(faults: Sequence[RecordedKind]) -> list[RecordedKind]:
     """Return each call as a fault of its own, ordered by time."""
     single = [RecordedKind(fault.kind, (step,)) for fault in faults for step in fault.steps]
     return sorted(single, key=lambda fault: fault.steps[0].seconds)
 
 
-def _rounded(test: WrittenTest, digits: int) -> WrittenTest:
+def _round_test_numbers(test: WrittenTest, digits: int) -> WrittenTest:
     """Return the test with rounded times and arguments."""
 
-    def rounded(value: Any) -> Any:
+    def round_value(value: Any) -> Any:
         if isinstance(value, float):
             return round(value, digits)
         if isinstance(value, (list, tuple)):
-            return type(value)(map(rounded, value))
+            return type(value)(map(round_value, value))
         return value
 
-    def step(timed: TimedFault) -> TimedFault:
+    def round_step(timed: TimedFault) -> TimedFault:
         fault = timed.fault
         if isinstance(fault, Fault):
-            fault = type(fault)(*rounded(structs.astuple(fault)))
-        return TimedFault(rounded(timed.seconds), fault)
+            fault = type(fault)(*round_value(structs.astuple(fault)))
+        return TimedFault(round_value(timed.seconds), fault)
 
-    kinds = (RecordedKind(each.kind, tuple(map(step, each.steps))) for each in test.faults)
+    kinds = (
+        RecordedKind(fault.kind, tuple(map(round_step, fault.steps))) for fault in test.faults
+    )
     return replace(test, faults=tuple(kinds))
 
 
@@ -357,7 +374,7 @@ _TIME_LIMIT_S = 3_600.0
 """The default of `sim.test`."""
 
 
-def shrunk_scenario(
+def shrink_scenario(
     job: Job,
     failed: Report,
     scenario: Callable[..., Any],
@@ -378,12 +395,12 @@ def shrunk_scenario(
     if limit_s != _TIME_LIMIT_S:
         cluster["time_limit"] = limit_s
     cluster["random_faults"] = False
-    place = scenario.__module__, scenario.__qualname__
-    frame = WrittenTest(failed.seed, cluster, (), scenario=place)
-    return shrunk_text(job, failed, frame, (), seconds=seconds, write_to=write_to)
+    location = scenario.__module__, scenario.__qualname__
+    frame = WrittenTest(failed.seed, cluster, (), scenario=location)
+    return shrink_and_report(job, failed, frame, (), seconds=seconds, write_to=write_to)
 
 
-def shrunk_text(
+def shrink_and_report(
     job: Job,
     failed: Report,
     frame: WrittenTest,
@@ -394,13 +411,13 @@ def shrunk_text(
 ) -> str:
     """Shrink a failed run, write its test if a file is given, and return the text about it."""
     try:
-        found = shrink(job, failed, frame, edits=edits, budget=Budget(seconds))
+        result = shrink(job, failed, frame, edits=edits, budget=Budget(seconds))
     except NotRepeated as problem:
         return f"not shrunk: {problem}"
     if write_to is None:
-        return found.text()
+        return result.text()
     try:
-        Path(write_to).write_text(found.test.source(), encoding="utf-8")
+        Path(write_to).write_text(result.test.source(), encoding="utf-8")
     except OSError as error:
-        return f"{found.text()}\ncannot write {write_to}: {error.strerror or error}"
-    return f"{found.text()}\nwritten as a test: pytest {command_line([write_to])}"
+        return f"{result.text()}\ncannot write {write_to}: {error.strerror or error}"
+    return f"{result.text()}\nwritten as a test: pytest {command_line([write_to])}"

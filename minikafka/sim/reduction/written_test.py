@@ -54,32 +54,32 @@ class _Group(NamedTuple):
 _Source: TypeAlias = "str | _Group"
 
 
-def _source(value: object) -> _Source:
+def _to_source(value: object) -> _Source:
     """Return the source of a value."""
     if isinstance(value, SourceName):
         return str(value)
     if isinstance(value, SourceCall):
-        named = [(f"{name}=", _source(each)) for name, each in value.options.items()]
-        return _Group(f"{value.function}(", [*_parts(value.args), *named], ")")
+        named = [(f"{name}=", _to_source(item)) for name, item in value.options.items()]
+        return _Group(f"{value.function}(", [*_positional_sources(value.args), *named], ")")
     if isinstance(value, tuple):
-        return _Group("(", _parts(value), ")")
+        return _Group("(", _positional_sources(value), ")")
     if isinstance(value, list):
-        return _Group("[", _parts(value), "]")
+        return _Group("[", _positional_sources(value), "]")
     if isinstance(value, Mapping):
-        pairs = [(f"{_source(name)}: ", _source(each)) for name, each in value.items()]
+        pairs = [(f"{_to_source(name)}: ", _to_source(item)) for name, item in value.items()]
         return _Group("{", pairs, "}")
     if is_dataclass(value) and not isinstance(value, type):
         given = {
-            field.name: found
+            field.name: field_value
             for field in fields(value)
-            if (found := getattr(value, field.name)) != field.default
+            if (field_value := getattr(value, field.name)) != field.default
             or field.default is MISSING
         }
-        return _source(SourceCall(type(value).__name__, (), given))
-    return _literal(value)
+        return _to_source(SourceCall(type(value).__name__, (), given))
+    return _format_literal(value)
 
 
-def _literal(value: object) -> str:
+def _format_literal(value: object) -> str:
     if isinstance(value, str):
         return (
             json.dumps(value, ensure_ascii=False) if value.isprintable() else repr(str(value))
@@ -89,16 +89,16 @@ def _literal(value: object) -> str:
     return repr(value)
 
 
-def _parts(values: Iterable[object]) -> list[tuple[str, _Source]]:
-    return [("", _source(value)) for value in values]
+def _positional_sources(values: Iterable[object]) -> list[tuple[str, _Source]]:
+    return [("", _to_source(value)) for value in values]
 
 
-def laid_out(value: object, *, before: str = "", depth: int = 0) -> list[str]:
+def format_source(value: object, *, before: str = "", depth: int = 0) -> list[str]:
     """Return the lines of a value, which begin with `before` and are indented `depth` times."""
-    return _lines(_source(value), before, "", depth)
+    return _wrap_lines(_to_source(value), before, "", depth)
 
 
-def _lines(source: _Source, before: str, after: str, depth: int) -> list[str]:
+def _wrap_lines(source: _Source, before: str, after: str, depth: int) -> list[str]:
     indent = _INDENT * depth
     line = f"{indent}{before}{source}{after}"
     if isinstance(source, str) or len(line) <= WIDTH or not source.parts:
@@ -109,19 +109,21 @@ def _lines(source: _Source, before: str, after: str, depth: int) -> list[str]:
     inner = ", ".join(f"{name}{part}" for name, part in source.parts)
     if is_call and len(indent) + len(_INDENT) + len(inner) <= WIDTH:
         return [first, f"{indent}{_INDENT}{inner}", last]
-    body = [line for name, part in source.parts for line in _lines(part, name, ",", depth + 1)]
+    body = [
+        line for name, part in source.parts for line in _wrap_lines(part, name, ",", depth + 1)
+    ]
     return [first, *body, last]
 
 
-def named_types(values: Iterable[object]) -> list[type]:
+def referenced_dataclasses(values: Iterable[object]) -> list[type]:
     """Return the dataclasses that the source of these values names."""
-    found: dict[type, None] = {}
+    types: dict[type, None] = {}
     for value in values:
         if is_dataclass(value) and not isinstance(value, type):
-            found[type(value)] = None
+            types[type(value)] = None
         elif isinstance(value, (list, tuple)):
-            found.update(dict.fromkeys(named_types(value)))
-    return list(found)
+            types.update(dict.fromkeys(referenced_dataclasses(value)))
+    return list(types)
 
 
 @dataclass(frozen=True)
@@ -163,15 +165,19 @@ class WrittenTest:
         if time_limit_s is not None:
             options["time_limit"] = time_limit_s
         lines = [
-            *self._about(),
+            *self._docstring_lines(),
             "",
-            *self._imports(),
+            *self._import_lines(),
             "",
             "",
-            *laid_out(SourceCall("sim.test", (), options), before="@"),
+            *format_source(SourceCall("sim.test", (), options), before="@"),
             f"async def {self.name}(s: sim.Simulation) -> None:",
-            *(line for step in self.steps for line in laid_out(_call(step), depth=1)),
-            *self._scenario(),
+            *(
+                line
+                for step in self.steps
+                for line in format_source(_fault_call(step), depth=1)
+            ),
+            *self._scenario_lines(),
         ]
         return "\n".join(lines) + "\n"
 
@@ -180,7 +186,7 @@ class WrittenTest:
         """The name of the test function."""
         return f"test_seed_{self.seed}".replace("-", "minus_")
 
-    def _about(self) -> Iterator[str]:
+    def _docstring_lines(self) -> Iterator[str]:
         """Yield the docstring: the failure, and further paragraphs."""
         first, *others = f"Seed {self.seed} fails: {printable(self.why)}".split("\n\n")
         lines = wrap(first, WIDTH - 3)[:_ABOUT_LINES]
@@ -193,24 +199,24 @@ class WrittenTest:
             yield from lines[1:]
             yield '"""'
 
-    def _imports(self) -> Iterator[str]:
+    def _import_lines(self) -> Iterator[str]:
         names: dict[str, dict[str, None]] = {"minikafka": {"sim": None}}
 
-        def add(module: str, name: str) -> None:
+        def add_import(module: str, name: str) -> None:
             names.setdefault(module, {})[name] = None
 
         if self.clients:
-            add(_CLIENTS, "run_clients")
-        for kind in named_types(self.clients.values()):
-            add(kind.__module__, kind.__name__)
+            add_import(_CLIENTS, "run_clients")
+        for kind in referenced_dataclasses(self.clients.values()):
+            add_import(kind.__module__, kind.__name__)
         for step in self.steps:
             if isinstance(step.fault, KindCall):
-                add(step.fault.module, step.fault.function)
-                add("random", "Random")
+                add_import(step.fault.module, step.fault.function)
+                add_import("random", "Random")
             else:
-                add("minikafka", "faults")
+                add_import("minikafka", "faults")
         if self.scenario is not None:
-            add(self.scenario[0], f"{self.scenario[1]} as original")
+            add_import(self.scenario[0], f"{self.scenario[1]} as original")
         if "random" in names:
             yield "from random import Random"
             yield ""
@@ -218,17 +224,17 @@ class WrittenTest:
             if module != "random":
                 yield f"from {module} import {', '.join(sorted(names[module]))}"
 
-    def _scenario(self) -> list[str]:
+    def _scenario_lines(self) -> list[str]:
         if self.scenario is not None:
             return ["    await original.simulation.scenario(s)"]
-        return laid_out(
+        return format_source(
             SourceCall("run_clients", (SourceName("s"),), self.clients),
             before="await ",
             depth=1,
         )
 
 
-def _call(step: TimedFault) -> SourceCall:
+def _fault_call(step: TimedFault) -> SourceCall:
     """Return `s.at(…)` for a step."""
     fault = step.fault
     if isinstance(fault, KindCall):

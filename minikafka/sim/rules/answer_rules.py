@@ -20,7 +20,7 @@ from minikafka.sim.rules.subjects import Problem
 ALL = -1
 
 
-def acknowledged(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
+def acknowledged_batches(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
     """Yield partition, base offset and sent bytes of each acknowledged batch."""
     image = answer.broker.image
     for topic, sent in zip(answer.response.topics, answer.request.topics, strict=False):
@@ -38,7 +38,7 @@ def acknowledged(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
 
 
 @check("W4", "failed")
-def _handlers_raise_errors_of_kafka(failed: FailureEvent) -> str | None:
+def _handlers_raise_only_kafka_errors(failed: FailureEvent) -> str | None:
     """A handler rejects a request only with a Kafka error, and raises no other exception."""
     name = next(key.name for key in ApiKey if key == failed.api_key)
     return f"broker {failed.broker}: the handler of {name} failed with {failed.error!r}"
@@ -49,9 +49,9 @@ def _acknowledged_is_durable(answer: Answer) -> str | None:
     """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
     if answer.response is None:
         return None
-    for partition, base_offset, _ in acknowledged(answer):
+    for partition, base_offset, _ in acknowledged_batches(answer):
         expected = answer.model.partition(partition.log)
-        entry = _entry(expected, answer.broker.node_id, base_offset)
+        entry = _replica_entry_at(expected, answer.broker.node_id, base_offset)
         if entry is None:
             return Problem(
                 f"{expected.name}: offset {base_offset} was acknowledged but is not in the log",
@@ -66,7 +66,7 @@ def _acknowledged_is_durable(answer: Answer) -> str | None:
             # the election yet, or has just applied it and sends a response decided earlier.
             continue
         if answer.request.acks == ALL:
-            wrong = _not_everywhere(answer, partition, expected, entry)
+            wrong = _find_missing_isr_copy(answer, partition, expected, entry)
             if wrong is not None:
                 return Problem(
                     f"{expected.name}: offset {base_offset} was acknowledged with acks=all, {wrong}",
@@ -77,13 +77,13 @@ def _acknowledged_is_durable(answer: Answer) -> str | None:
     return None
 
 
-def _not_everywhere(
+def _find_missing_isr_copy(
     answer: Answer, partition: Partition, expected: PartitionModel, entry: Entry
 ) -> str | None:
     if partition.log.high_watermark < entry.next_offset:
         return f"but the high watermark is {partition.log.high_watermark}"
     for member in answer.model.isr(partition.topic_id, partition.topic_partition.partition):
-        held = _entry(expected, member, entry.base_offset)
+        held = _replica_entry_at(expected, member, entry.base_offset)
         if (held is None or held.prefix_hash != entry.prefix_hash) and not expected.disk_lost(
             member, entry
         ):
@@ -91,14 +91,16 @@ def _not_everywhere(
     return None
 
 
-def _entry(expected: PartitionModel, broker: int, base_offset: int) -> Entry | None:
+def _replica_entry_at(expected: PartitionModel, broker: int, base_offset: int) -> Entry | None:
     chain: Chain | None = expected.chains.get(broker)
     return None if chain is None else chain.at(base_offset)
 
 
-def _fetched(answer: Answer) -> Iterator[tuple[PartitionModel, Partition, Batch]]:
-    for place, result in answer.results():
-        partition = answer.broker.replicas.partition(place) if result.batches else None
+def _fetched_batches(answer: Answer) -> Iterator[tuple[PartitionModel, Partition, Batch]]:
+    for topic_partition, result in answer.results():
+        partition = (
+            answer.broker.replicas.partition(topic_partition) if result.batches else None
+        )
         if partition is not None:
             expected = answer.model.partition(partition.log)
             for batch in result.batches:
@@ -110,7 +112,7 @@ def _consumers_read_what_is_committed(answer: Answer) -> str | None:
     """A consumer receives only batches that are in the log and below the high watermark."""
     if answer.request.replica_id >= 0:
         return None
-    for expected, partition, batch in _fetched(answer):
+    for expected, partition, batch in _fetched_batches(answer):
         if batch.next_offset > partition.log.high_watermark:
             return Problem(
                 f"{expected.name}: broker {answer.broker.node_id} sends offset "
@@ -120,7 +122,7 @@ def _consumers_read_what_is_committed(answer: Answer) -> str | None:
                 batch.last_offset,
                 answer.broker.node_id,
             )
-        entry = _entry(expected, answer.broker.node_id, batch.base_offset)
+        entry = _replica_entry_at(expected, answer.broker.node_id, batch.base_offset)
         if entry is None or entry.epoch != batch.leader_epoch:
             return Problem(
                 f"{expected.name}: a consumer receives {batch!r}, which is not in the log",
@@ -136,14 +138,14 @@ def _consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
     """A leader names only a member of the ISR as the preferred read replica (KAFKA-14372)."""
     if answer.request.replica_id >= 0:
         return None
-    for place, result in answer.results():
+    for topic_partition, result in answer.results():
         if result.preferred_read_replica < 0:
             continue
-        partition = answer.broker.replicas.partition(place)
+        partition = answer.broker.replicas.partition(topic_partition)
         leader = None if partition is None else partition.leader
         if leader is not None and result.preferred_read_replica not in leader.isr:
             return (
-                f"broker {answer.broker.node_id} redirects a consumer of {place} to "
+                f"broker {answer.broker.node_id} redirects a consumer of {topic_partition} to "
                 f"broker {result.preferred_read_replica}, which is not in the ISR {leader.isr}"
             )
     return None
@@ -164,8 +166,8 @@ def _reads_are_repeatable(answer: Answer) -> str | None:
     """All consumers receive the same batch at an offset."""
     if answer.request.replica_id >= 0:
         return None
-    for expected, partition, batch in _fetched(answer):
-        entry = _entry(expected, answer.broker.node_id, batch.base_offset)
+    for expected, partition, batch in _fetched_batches(answer):
+        entry = _replica_entry_at(expected, answer.broker.node_id, batch.base_offset)
         role = partition.leader or partition.follower
         if entry is None or role is None or role.leader_epoch < expected.generation:
             continue
@@ -201,7 +203,7 @@ class Acked:
 
     def record(self, answer: Answer) -> None:
         """Store the records that a produce response acknowledges."""
-        for partition, base_offset, data in acknowledged(answer):
+        for partition, base_offset, data in acknowledged_batches(answer):
             index = partition.topic_partition.partition
             acks = answer.request.acks
             self._sent.append(_Sent(partition.topic_id, index, base_offset, data, acks))
@@ -212,7 +214,7 @@ class Acked:
         Args:
             acks: -1 for the records sent with acks=all; 1 for all acknowledged records.
         """
-        found: list[Record] = []
+        records: list[Record] = []
         for sent in self._sent:
             if sent.topic_id != topic_id or (sent.acks != -1 and acks != 1):
                 continue
@@ -221,6 +223,6 @@ class Acked:
                     # The broker did not append this duplicate, so it has no offset yet.
                     batch = Batch(memoryview(bytearray(batch.view)))
                     stamp(batch, sent.base_offset, NO_LEADER_EPOCH)
-                place = TopicPartition(topic, sent.partition)
-                found += consumer_records(place, batch, sent.base_offset)
-        return found
+                topic_partition = TopicPartition(topic, sent.partition)
+                records += consumer_records(topic_partition, batch, sent.base_offset)
+        return records

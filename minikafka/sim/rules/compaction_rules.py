@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.core.log.damage.holes import is_placeholder
-from minikafka.sim.model.compacted_records import gone
+from minikafka.sim.model.compacted_records import removed_newest_records
 from minikafka.sim.rules.invariants import CompactedLog, check
 from minikafka.sim.rules.subjects import Problem
 
@@ -36,10 +36,10 @@ def _tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
 
 
 @check("S4", "compacted")
-def _compaction_spares_the_newest(event: CompactedLog) -> str | None:
+def _compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
     """Compaction keeps the newest committed record of each key, except an expired tombstone."""
     now_timestamp_ms = event.clock.wall_ms()
-    for batch, record in gone(event.log, event.sources):
+    for batch, record in removed_newest_records(event.log, event.sources):
         horizon_ms = batch.delete_horizon_ms
         if record.value is None and horizon_ms is not None and horizon_ms <= now_timestamp_ms:
             continue
@@ -60,11 +60,11 @@ def _compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
     if event.chain is None:
         return None
     batches = [batch for segment in segments for batch in segment.all_batches()]
-    found = [batch.base_offset for batch in batches if not is_placeholder(batch)]
-    expected = event.chain.remaining(segments[0].base_offset)
-    if found == expected:
+    actual = [batch.base_offset for batch in batches if not is_placeholder(batch)]
+    expected = event.chain.uncompacted_offsets(segments[0].base_offset)
+    if actual == expected:
         return None
-    wrong = min({*found} ^ {*expected})
+    wrong = min({*actual} ^ {*expected})
     return Problem(
         f"broker {event.broker} has compacted {event.log.partition} and "
         f"{'lost' if wrong in expected else 'restored'} the batch at offset {wrong}",

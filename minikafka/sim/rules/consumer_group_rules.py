@@ -36,7 +36,7 @@ from minikafka.sim.model.consumer_group_model import (
     TrueGroup,
     modern_group,
     modern_groups,
-    owners,
+    partition_owners,
 )
 from minikafka.sim.rules.group_rules import LATE_MS
 from minikafka.sim.rules.invariants import Answer, CommandEvent, GroupEvent, check, responder_of
@@ -45,13 +45,13 @@ from minikafka.sim.rules.subjects import Problem
 _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 
 
-def _groups(event: GroupEvent) -> tuple[Group, ...]:
+def _coordinator_groups(event: GroupEvent) -> tuple[Group, ...]:
     return modern_groups(event.groups.coordinator.table)
 
 
-def _changed(event: GroupEvent) -> Iterator[tuple[SeenConsumers, Group]]:
+def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenConsumers, Group]]:
     """Yield each group before and after a step of its coordinator."""
-    for group in _groups(event):
+    for group in _coordinator_groups(event):
         before = event.offsets.consumers.seen.get(group.group_id)
         if before is not None:
             yield before, group
@@ -75,7 +75,7 @@ def _epochs_only_grow(event: GroupEvent) -> str | None:
     """
     if not event.latest:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         if group.epoch < before.epoch:
             return Problem(
                 f"group {group.group_id}: epoch {group.epoch} follows epoch {before.epoch}",
@@ -93,28 +93,35 @@ def _epochs_only_grow(event: GroupEvent) -> str | None:
 
 
 @check("G1", "coordinated")
-def _coordinators_begin_with_the_true_group(event: GroupEvent) -> str | None:
+def _new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
         return None
-    found = {group.group_id: _state(group) for group in _groups(event)}
-    true = {name: _state(group) for name, group in event.offsets.consumers.truth.items()}
-    if found == true:
+    loaded = {
+        group.group_id: _epochs_and_assignments(group) for group in _coordinator_groups(event)
+    }
+    true = {
+        name: _epochs_and_assignments(group)
+        for name, group in event.offsets.consumers.truth.items()
+    }
+    if loaded == true:
         return None
-    label = next(each for each in (*true, *found) if found.get(each) != true.get(each))
+    label = next(
+        group_id for group_id in (*true, *loaded) if loaded.get(group_id) != true.get(group_id)
+    )
     return Problem(
         f"broker {event.broker} starts to coordinate group {label} with "
-        f"{found.get(label)}, but {true.get(label)} is committed",
+        f"{loaded.get(label)}, but {true.get(label)} is committed",
         group=label,
     )
 
 
-def _state(group: Group | TrueGroup) -> tuple[int, dict[str, object]]:
+def _epochs_and_assignments(group: Group | TrueGroup) -> tuple[int, dict[str, object]]:
     """Return the epoch of a group, and the epoch and the assignment of each member."""
     members: Mapping[str, Any] = group.members
     return group.epoch, {
-        member_id: (each.epoch, each.assigned, each.pending_revocation)
-        for member_id, each in members.items()
+        member_id: (member.epoch, member.assigned, member.pending_revocation)
+        for member_id, member in members.items()
     }
 
 
@@ -147,22 +154,26 @@ def _only_owners_commit(event: CommandEvent) -> str | None:
     if epoch == present:
         return None
     kept = epoch < present and all(
-        _has_kept(true, command.member_id, epoch, _place(group, offset))
+        _has_owned_since(true, command.member_id, epoch, _partition_or_task(group, offset))
         for offset in command.offsets
     )
     return None if kept else f"{who} in epoch {epoch}, but its epoch is {present}"
 
 
-def _place(group: Group, offset: OffsetToCommit) -> Place:
+def _partition_or_task(group: Group, offset: OffsetToCommit) -> Place:
     """Return the partition of an offset, or the active task that reads it."""
     if not isinstance(group, StreamsGroup):
         return offset.topic_id, offset.partition
     subtopologies = () if group.topology is None else group.topology.subtopologies
-    readers = [each.subtopology_id for each in subtopologies if offset.topic in each.sources]
+    readers = [
+        subtopology.subtopology_id
+        for subtopology in subtopologies
+        if offset.topic in subtopology.sources
+    ]
     return "".join(readers), offset.partition
 
 
-def _has_kept(true: TrueGroup, member_id: str, epoch: int, place: Place) -> bool:
+def _has_owned_since(true: TrueGroup, member_id: str, epoch: int, partition: Place) -> bool:
     """Return True if a member had a partition or a task in an epoch, and still has it."""
     current = true.members.get(member_id)
     if current is None:
@@ -170,14 +181,17 @@ def _has_kept(true: TrueGroup, member_id: str, epoch: int, place: Place) -> bool
     now = (current.assigned, current.pending_revocation)
     then = true.stood.get((member_id, epoch), ())
     return all(
-        any(_contains(each, place) for each in assignments) for assignments in (now, then)
+        any(_assignment_contains(assignment, partition) for assignment in assignments)
+        for assignments in (now, then)
     )
 
 
-def _contains(assigned: Partitions | AssignedTasks | TargetTasks, place: Place) -> bool:
+def _assignment_contains(
+    assigned: Partitions | AssignedTasks | TargetTasks, partition: Place
+) -> bool:
     if isinstance(assigned, (AssignedTasks, TargetTasks)):
-        return place in assigned.active
-    topic_id, number = place
+        return partition in assigned.active
+    topic_id, number = partition
     return not isinstance(topic_id, str) and number in assigned.get(topic_id, ())
 
 
@@ -185,35 +199,37 @@ def _contains(assigned: Partitions | AssignedTasks | TargetTasks, place: Place) 
 
 
 @check("G5", "coordinated")
-def _partitions_are_given_up_first(event: GroupEvent) -> str | None:
+def _partitions_are_revoked_before_reassignment(event: GroupEvent) -> str | None:
     """A partition or task has one owner, until that member confirms the revocation or leaves.
 
     This is the invariant NoDoubleClientAssignment.
     """
     if not event.latest:
         return None
-    for group in _groups(event):
-        now = owners(group.members.values())
-        for place, found in now.items():
-            if len(found) > 1:
+    for group in _coordinator_groups(event):
+        now = partition_owners(group.members.values())
+        for partition, owner_ids in now.items():
+            if len(owner_ids) > 1:
                 return Problem(
-                    f"group {group.group_id}: {place[0]}-{place[1]} has several owners: {found}",
+                    f"group {group.group_id}: {partition[0]}-{partition[1]} has several owners: {owner_ids}",
                     group=group.group_id,
                 )
         before = event.offsets.consumers.seen.get(group.group_id)
-        for place, found in () if before is None else before.owners.items():
-            for member_id in found:
-                kept = member_id in now.get(place, ())
-                if not kept and not _gave_up(event, group, member_id, place):
+        for partition, owner_ids in () if before is None else before.owners.items():
+            for member_id in owner_ids:
+                kept = member_id in now.get(partition, ())
+                if not kept and not _has_revoked_or_left(event, group, member_id, partition):
                     return Problem(
-                        f"group {group.group_id}: {place[0]}-{place[1]} was taken from {member_id}, "
-                        f"which has not given it up; its owner is {now.get(place, ())}",
+                        f"group {group.group_id}: {partition[0]}-{partition[1]} was taken from {member_id}, "
+                        f"which has not given it up; its owner is {now.get(partition, ())}",
                         group=group.group_id,
                     )
     return None
 
 
-def _gave_up(event: GroupEvent, group: Group, member_id: str, place: Place) -> bool:
+def _has_revoked_or_left(
+    event: GroupEvent, group: Group, member_id: str, partition: Place
+) -> bool:
     """Return True if a member has left, even temporarily, or now confirms the revocation."""
     member = group.members.get(member_id)
     if member is None or member.epoch < 0:
@@ -221,7 +237,7 @@ def _gave_up(event: GroupEvent, group: Group, member_id: str, place: Place) -> b
     command = event.offsets.command
     if not isinstance(command, _HEARTBEATS) or command.member_id != member_id:
         return False
-    return command.owned is not None and not _contains(command.owned, place)
+    return command.owned is not None and not _assignment_contains(command.owned, partition)
 
 
 # --- removal of members --------------------------------------------------------------------
@@ -234,17 +250,17 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
         return None
     command = event.offsets.command
     sender = command.member_id if isinstance(command, _HEARTBEATS) else None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         session_ms = _session_ms(event, group)
         for member_id, known in before.members.items():
             instance_id = known.member.instance_id
             replaced = instance_id is not None and instance_id in group.static_members
             if member_id in group.members or replaced or sender == member_id:
                 continue
-            if _classic_may_go(event, known):
+            if _may_remove_classic_member(event, known):
                 continue
             silent_ms = event.now_ms - known.heard_ms
-            if silent_ms < session_ms and not _is_late(known, event.now_ms):
+            if silent_ms < session_ms and not _is_revocation_overdue(known, event.now_ms):
                 return Problem(
                     f"group {group.group_id}: {member_id} was removed {silent_ms} ms after its last "
                     f"request, but its session timeout is {session_ms} ms",
@@ -253,7 +269,7 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     return None
 
 
-def _classic_may_go(event: GroupEvent, known: SeenConsumer) -> bool:
+def _may_remove_classic_member(event: GroupEvent, known: SeenConsumer) -> bool:
     """Return True if a classic member has left, or may have missed one of its own timeouts."""
     member = known.member
     command = event.offsets.command
@@ -263,13 +279,14 @@ def _classic_may_go(event: GroupEvent, known: SeenConsumer) -> bool:
     if isinstance(command, LeaveGroup):
         names = member.member_id, member.instance_id
         return any(
-            (each.member_id or each.group_instance_id) in names for each in command.members
+            (leaving.member_id or leaving.group_instance_id) in names
+            for leaving in command.members
         )
     is_silent = event.now_ms - known.heard_ms >= classic.session_timeout_ms
     return is_silent or event.now_ms - known.joined_ms >= member.rebalance_timeout_ms
 
 
-def _is_late(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
+def _is_revocation_overdue(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
     if known.revoking_ms is None:
         return False
     return now_ms - known.revoking_ms >= known.member.rebalance_timeout_ms + more_ms
@@ -285,9 +302,9 @@ def _revocations_end_in_time(event: GroupEvent) -> str | None:
         return None
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         for member_id, known in before.members.items():
-            if group.members.get(member_id) == known.member and _is_late(
+            if group.members.get(member_id) == known.member and _is_revocation_overdue(
                 known, event.now_ms, LATE_MS
             ):
                 return Problem(
@@ -300,13 +317,13 @@ def _revocations_end_in_time(event: GroupEvent) -> str | None:
 
 
 @check("L7", "coordinated")
-def _silent_members_go(event: GroupEvent) -> str | None:
+def _expired_members_are_removed(event: GroupEvent) -> str | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.waiting_count:
         return None
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         session_ms = _session_ms(event, group)
         for member_id, known in before.members.items():
             member = group.members.get(member_id)
@@ -334,14 +351,14 @@ def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
         if not isinstance(record, OffsetCommitted) or record.value is not None:
             continue
         group = modern_group(event.groups.coordinator.table, record.group_id)
-        place = TopicPartition(record.topic, record.partition)
-        if group is None or event.model.image.partition(place) is None:
+        partition = TopicPartition(record.topic, record.partition)
+        if group is None or event.model.image.partition(partition) is None:
             continue
         if group.is_subscribed_to(record.topic):
             return Problem(
-                f"the committed offset of {place} was deleted although group {record.group_id} "
+                f"the committed offset of {partition} was deleted although group {record.group_id} "
                 "consumes it",
-                place,
+                partition,
                 group=record.group_id,
             )
     return None
@@ -358,7 +375,7 @@ def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
     member_id = response["member_id"]
     if epoch < 0:
         return None
-    true = _truth(answer, request.group_id)
+    true = _committed_group(answer, request.group_id)
     if true is None:
         return None
     who = f"group {request.group_id}: {member_id} receives epoch {epoch}"
@@ -366,7 +383,7 @@ def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
     if stood is None:
         return f"{who}, which is not committed"
     true.told[member_id] = max(true.told.get(member_id, -1), epoch)
-    assigned = _assigned(response)
+    assigned = _assignment_in_response(response)
     if assigned is not None and assigned not in stood:
         return f"{who} with {assigned}, but {stood} is committed"
     return None
@@ -377,13 +394,13 @@ def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
     """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
     for group in answer.response["groups"]:
         group_id = group["group_id"]
-        true = None if group["error_code"] else _truth(answer, group_id)
+        true = None if group["error_code"] else _committed_group(answer, group_id)
         if true is None:
             continue
         for member in group["members"]:
             label = (member["member_id"], member["member_epoch"])
             shown = member["assignment"]
-            if _assigned(shown) not in true.stood.get(label, ()):
+            if _assignment_in_response(shown) not in true.stood.get(label, ()):
                 return Problem(
                     f"group {group_id}: {label[0]} is described in epoch {label[1]} with {shown}, "
                     "which is not committed",
@@ -392,7 +409,7 @@ def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
     return None
 
 
-def _truth(answer: Answer, group_id: str) -> TrueGroup | None:
+def _committed_group(answer: Answer, group_id: str) -> TrueGroup | None:
     """Return a group according to the committed log, or None as `responder_of` does."""
     responder = responder_of(answer, group_id)
     if responder is None:
@@ -400,23 +417,23 @@ def _truth(answer: Answer, group_id: str) -> TrueGroup | None:
     return responder.offsets.consumers.truth.get(group_id, TrueGroup())
 
 
-def _assigned(response: Mapping[str, Any]) -> Partitions | TargetTasks | None:
+def _assignment_in_response(response: Mapping[str, Any]) -> Partitions | TargetTasks | None:
     """Return the assignment in a response; None if the assignment has not changed."""
     if "active_tasks" in response:
         if response["active_tasks"] is None:
             return None
         kinds = ("active_tasks", "standby_tasks", "warmup_tasks")
-        return TargetTasks(*(_tasks(response[kind]) for kind in kinds))
+        return TargetTasks(*(_parse_task_ids(response[kind]) for kind in kinds))
     assignment = response["assignment"]
     if not isinstance(assignment, dict):
         return None
     topics = assignment["topic_partitions"]
-    return partitions_of((each["topic_id"], each["partitions"]) for each in topics)
+    return partitions_of((topic["topic_id"], topic["partitions"]) for topic in topics)
 
 
-def _tasks(shapes: Iterable[Mapping[str, Any]]) -> frozenset[TaskId]:
+def _parse_task_ids(shapes: Iterable[Mapping[str, Any]]) -> frozenset[TaskId]:
     return frozenset(
-        TaskId(each["subtopology_id"], number)
-        for each in shapes
-        for number in each["partitions"]
+        TaskId(shape["subtopology_id"], number)
+        for shape in shapes
+        for number in shape["partitions"]
     )

@@ -11,7 +11,7 @@ from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.controller_rules import memberships
+from minikafka.sim.rules.controller_rules import isr_and_elr_memberships
 from minikafka.sim.rules.invariants import Answer, check
 
 
@@ -35,7 +35,7 @@ def _accepted_isr_is_valid(answer: Answer) -> str | None:
             accepted = answer.history.accepted.get((*name, epoch))
             if accepted is None or epoch == wanted.partition_epoch:
                 continue  # nothing was changed
-            wrong = _wrong(answer.request, wanted, *accepted)
+            wrong = _reason_to_reject_isr(answer.request, wanted, *accepted)
             if wrong is not None:
                 return (
                     f"partition {name[1]} of topic {name[0]}: the controller accepted the ISR "
@@ -44,11 +44,11 @@ def _accepted_isr_is_valid(answer: Answer) -> str | None:
     return None
 
 
-def _wrong(
+def _reason_to_reject_isr(
     request: Any, wanted: Any, partition: PartitionImage, image: MetadataImage
 ) -> str | None:
     """Return why the controller should have rejected the change in this state, or None."""
-    members = _members(wanted)
+    members = _proposed_isr_members(wanted)
     isr = [broker_id for broker_id, _ in members]
     checks = (
         (request.broker_id != partition.leader, f"the leader was {partition.leader}"),
@@ -85,9 +85,11 @@ def _wrong(
     return None
 
 
-def _members(wanted: Any) -> list[tuple[BrokerId, int]]:
+def _proposed_isr_members(wanted: Any) -> list[tuple[BrokerId, int]]:
     if hasattr(wanted, "new_isr_with_epochs"):
-        return [(each.broker_id, each.broker_epoch) for each in wanted.new_isr_with_epochs]
+        return [
+            (member.broker_id, member.broker_epoch) for member in wanted.new_isr_with_epochs
+        ]
     return [(broker_id, -1) for broker_id in wanted.new_isr]
 
 
@@ -105,7 +107,7 @@ def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
     former, state = known
     if former is not None and former == getattr(answer.request, "previous_broker_epoch", -1):
         return None
-    kept = [name for name, _, _ in memberships(state, answer.request.broker_id)]
+    kept = [name for name, _, _ in isr_and_elr_memberships(state, answer.request.broker_id)]
     if kept:
         return (
             f"broker {answer.request.broker_id} is registered while it is in the ISR or ELR "

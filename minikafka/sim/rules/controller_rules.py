@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 @check("C1", "recorded")
-def _epochs_step(recorded: Recorded) -> str | None:
+def _epochs_increase_by_one(recorded: Recorded) -> str | None:
     """Each change increases the partition epoch by one.
 
     The leader epoch increases by one exactly if the leader changes or a replica is removed.
@@ -81,7 +81,7 @@ def _one_acting_leader_per_epoch(replica: Replica) -> str | None:
 
 
 @check("C6", "recorded")
-def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
+def _clean_leaders_come_from_isr_or_elr(recorded: Recorded) -> str | None:
     """A clean leader comes from the ISR, or from the ELR if no member of the ISR is alive.
 
     An unclean leader is elected only if no member of ISR or ELR is alive. It is the only member
@@ -99,7 +99,7 @@ def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
         for member in (*old.isr, *old.elr)
         if _stays_alive(recorded, member) and member in (*new.replicas, new.leader)
     ]
-    if new.leader in old.isr or _moved(old, new):
+    if new.leader in old.isr or _reassignment_removes_leader(old, new):
         return None
     if new.leader in old.elr:
         in_sync = [member for member in living if member in old.isr]
@@ -111,8 +111,8 @@ def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
             if in_sync
             else None
         )
-    reason = _reason(recorded, name, old, new)
-    _note_unclean(recorded, new, reason or "nobody")
+    reason = _unclean_election_reason(recorded, name, old, new)
+    _record_unclean_reason(recorded, new, reason or "nobody")
     if reason is None or living or new.isr != (new.leader,) or not new.recovering:
         return (
             f"{name}: {new.leader} was elected from outside the ISR, permitted by {reason or 'nothing'}, "
@@ -122,7 +122,7 @@ def _clean_leaders_are_complete(recorded: Recorded) -> str | None:
     return None
 
 
-def _moved(old: PartitionImage, new: PartitionImage) -> bool:
+def _reassignment_removes_leader(old: PartitionImage, new: PartitionImage) -> bool:
     """Return True if this change completes a reassignment that removes the leader.
 
     The ISR that the leader requested completes the reassignment. The next leader comes from
@@ -132,7 +132,7 @@ def _moved(old: PartitionImage, new: PartitionImage) -> bool:
     return ends and old.has_leader and new.leader in new.isr and not new.recovering
 
 
-def _reason(
+def _unclean_election_reason(
     recorded: Recorded, name: str, old: PartitionImage, new: PartitionImage
 ) -> str | None:
     """Return the reason that permits an unclean election, or None."""
@@ -146,14 +146,16 @@ def _reason(
     if (record.topic_id, record.partition) in model.unclean_asked:
         return "a request for an unclean election"
     eligible = [
-        member for member in (*old.isr, *old.elr) if not _is_back_uncleanly(recorded, member)
+        member
+        for member in (*old.isr, *old.elr)
+        if not _registers_after_unclean_shutdown(recorded, member)
     ]
     if old.last_known_elr == (new.leader,) and not eligible:
         return LAST_KNOWN_LEADER
     return None
 
 
-def _is_back_uncleanly(recorded: Recorded, broker_id: BrokerId) -> bool:
+def _registers_after_unclean_shutdown(recorded: Recorded, broker_id: BrokerId) -> bool:
     """Return True if this decision registers a broker after an unclean shutdown."""
     before = recorded.before.brokers.get(broker_id)
     after = recorded.settled.brokers.get(broker_id)
@@ -162,7 +164,7 @@ def _is_back_uncleanly(recorded: Recorded, broker_id: BrokerId) -> bool:
     return recorded.model.unclean_starts.get(after.incarnation_id, False)
 
 
-def _note_unclean(recorded: Recorded, new: PartitionImage, reason: str) -> None:
+def _record_unclean_reason(recorded: Recorded, new: PartitionImage, reason: str) -> None:
     record = recorded.record
     assert isinstance(record, PartitionChanged)
     expected = recorded.model.find(record.topic_id, record.partition)
@@ -205,18 +207,22 @@ def _one_incarnation_at_a_time(recorded: Recorded) -> str | None:
         return (
             f"broker {record.broker_id} registers while its previous registration is not fenced"
         )
-    in_sync = [name for name, isr, _ in memberships(recorded.before, record.broker_id) if isr]
+    in_sync = [
+        name
+        for name, isr, _ in isr_and_elr_memberships(recorded.before, record.broker_id)
+        if isr
+    ]
     if in_sync:
         return f"broker {record.broker_id} registers while it is in the ISR of {in_sync}"
     return None
 
 
 @check("R18", "recorded")
-def _unclean_shutdown_counts(recorded: Recorded) -> str | None:
+def _unclean_broker_leaves_isr_and_elr(recorded: Recorded) -> str | None:
     """After an unclean shutdown a broker is in no ISR and no ELR when it is registered."""
     record = recorded.record
     if isinstance(record, PartitionChanged):
-        _note_joined(recorded)
+        _record_isr_join(recorded)
     if not isinstance(record, BrokerRegistered):
         return None
     former = recorded.before.brokers.get(record.broker_id)
@@ -224,7 +230,7 @@ def _unclean_shutdown_counts(recorded: Recorded) -> str | None:
         return None  # this incarnation has registered before
     if not recorded.model.unclean_starts.get(record.incarnation_id, False):
         return None
-    kept = [name for name, _, _ in memberships(recorded.after, record.broker_id)]
+    kept = [name for name, _, _ in isr_and_elr_memberships(recorded.after, record.broker_id)]
     if kept:
         return (
             f"broker {record.broker_id} is registered after an unclean shutdown, but still "
@@ -233,7 +239,7 @@ def _unclean_shutdown_counts(recorded: Recorded) -> str | None:
     return None
 
 
-def _note_joined(recorded: Recorded) -> None:
+def _record_isr_join(recorded: Recorded) -> None:
     """Stop counting the unclean shutdown of a broker that joins the ISR.
 
     The leader has verified the broker's log by then.
@@ -290,7 +296,7 @@ def _topic_ids_are_new(recorded: Recorded) -> str | None:
 
 
 @check("C11", "led")
-def _directory_is_of_the_topic(replica: Replica) -> str | None:
+def _log_directory_matches_topic_id(replica: Replica) -> str | None:
     """A leader serves a log only from a directory with its topic's id (KIP-516)."""
     log = replica.log
     if replica.expected.internal:
@@ -301,7 +307,9 @@ def _directory_is_of_the_topic(replica: Replica) -> str | None:
     return None
 
 
-def memberships(image: MetadataImage, broker_id: BrokerId) -> Iterator[tuple[str, bool, bool]]:
+def isr_and_elr_memberships(
+    image: MetadataImage, broker_id: BrokerId
+) -> Iterator[tuple[str, bool, bool]]:
     """Yield the partitions that have a broker in their ISR or ELR: name, ISR, ELR."""
     for name, topic in sorted(image.topics.items()):
         for number, partition in enumerate(topic.partitions):

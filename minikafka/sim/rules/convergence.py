@@ -1,6 +1,6 @@
 """Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, L12, R20, R21.
 
-`unmet` checks once whether a cluster meets them, or only its healthy brokers, the core. The
+`first_unmet_rule` checks once whether a cluster meets them, or only its healthy brokers, the core. The
 caller repeats the check until all rules are met or the time is over; then the first unmet rule
 is violated. A partition that no broker of the core may lead is exempt, because its records are
 elsewhere. docs/maintainers/invariants.md has the rules.
@@ -35,30 +35,30 @@ STEPS_PER_S_MAX = 200
 _FETCH_TIMEOUTS = 2
 
 
-def unmet(simulation: Simulation, core: Sequence[int] | None = None) -> Unmet | None:
+def first_unmet_rule(simulation: Simulation, core: Sequence[int] | None = None) -> Unmet | None:
     """Return the first unmet rule with a reason, or None.
 
     Args:
         core: ids of the healthy brokers; None for all brokers.
     """
-    well = simulation.cluster.brokers if core is None else tuple(core)
+    healthy = simulation.cluster.brokers if core is None else tuple(core)
     model = simulation.invariants.model
     image = model.image
     if image is None:
         return "L2", "no broker has applied any metadata"
-    for check in (_controller, _brokers):
-        missing = check(simulation, model, image, well)
+    for check in (_check_controller_stable, _check_brokers_active):
+        missing = check(simulation, model, image, healthy)
         if missing is not None:
             return missing
-    for name, state in _partitions(image):
-        missing = _partition(model, image, name, state, well)
+    for name, state in _all_partitions(image):
+        missing = _check_partition_recovered(model, image, name, state, healthy)
         if missing is not None:
             return missing[0], Problem(missing[1], name)
     return None
 
 
-def _controller(
-    simulation: Simulation, model: ClusterModel, image: MetadataImage, well: Sequence[int]
+def _check_controller_stable(
+    simulation: Simulation, model: ClusterModel, image: MetadataImage, healthy: Sequence[int]
 ) -> Unmet | None:
     """The controller has not changed for two fetch timeouts of the quorum (L1)."""
     timeout_ms = image.static_config.controller_quorum_fetch_timeout_ms
@@ -68,11 +68,11 @@ def _controller(
     return None
 
 
-def _brokers(
-    simulation: Simulation, model: ClusterModel, image: MetadataImage, well: Sequence[int]
+def _check_brokers_active(
+    simulation: Simulation, model: ClusterModel, image: MetadataImage, healthy: Sequence[int]
 ) -> Unmet | None:
     """Every healthy broker is unfenced, and has applied all committed metadata (L2)."""
-    for broker in well:
+    for broker in healthy:
         living = model.brokers.get(broker)
         if living is None or not simulation.broker(broker).running:
             return "L2", f"broker {broker} is not up"
@@ -89,44 +89,44 @@ def _brokers(
     return None
 
 
-def _partitions(image: MetadataImage) -> Iterator[tuple[TopicPartition, PartitionImage]]:
+def _all_partitions(image: MetadataImage) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     for name, topic in image.topics.items():
         for index, state in enumerate(topic.partitions):
             yield TopicPartition(name, index), state
 
 
-def _partition(
+def _check_partition_recovered(
     model: ClusterModel,
     image: MetadataImage,
     name: TopicPartition,
     state: PartitionImage,
-    well: Sequence[int],
+    healthy: Sequence[int],
 ) -> Unmet | None:
     """A healthy broker leads the partition, and its reassignment has ended (L3, L8).
 
     The healthy replicas are in sync and have the same offsets (L4).
     """
-    candidates = [broker for broker in (*state.isr, *state.elr) if broker in well]
+    candidates = [broker for broker in (*state.isr, *state.elr) if broker in healthy]
     if not candidates:
         return None
     where = f"{name}: leader {state.leader}, ISR {state.isr}, replicas {state.replicas}"
-    if state.leader not in well:
+    if state.leader not in healthy:
         return "L3", where
     targets = [broker for broker in state.replicas if broker not in state.removing]
     awaited = targets if len(state.adding) < len(state.removing) else state.adding
     # After a change of the target, Kafka can wait for a replica that it also removes.
-    can_end = all(broker in well and broker in targets for broker in awaited)
+    can_end = all(broker in healthy and broker in targets for broker in awaited)
     if (state.adding or state.removing) and can_end:
         return "L8", f"{where}, adding {state.adding}, removing {state.removing}"
-    wanted = [broker for broker in state.replicas if broker in well]
-    if sorted(wanted) != sorted(broker for broker in state.isr if broker in well):
+    wanted = [broker for broker in state.replicas if broker in healthy]
+    if sorted(wanted) != sorted(broker for broker in state.isr if broker in healthy):
         return "L4", where
     if len(state.isr) > len(wanted):
         return "L4", f"{where}; not all of the ISR are healthy"
-    return _unequal_offsets(model, image, name, state, wanted, where)
+    return _check_offsets_equal(model, image, name, state, wanted, where)
 
 
-def _unequal_offsets(
+def _check_offsets_equal(
     model: ClusterModel,
     image: MetadataImage,
     name: TopicPartition,
@@ -142,7 +142,7 @@ def _unequal_offsets(
         return None
     offsets = []
     for broker in wanted:
-        log = _log(model.brokers[broker], name)
+        log = _replica_log(model.brokers[broker], name)
         if log is None:
             return "L4", f"{where}; broker {broker} has no log"
         if log.awaits_copy:
@@ -160,12 +160,12 @@ def _unequal_offsets(
     return None
 
 
-def _log(broker: Broker, name: TopicPartition) -> PartitionLog | None:
+def _replica_log(broker: Broker, name: TopicPartition) -> PartitionLog | None:
     partition = broker.replicas.partition(name)
     return None if partition is None else partition.log
 
 
-def storm(simulation: Simulation, steps: int, seconds: float) -> str | None:
+def check_idle_callback_rate(simulation: Simulation, steps: int, seconds: float) -> str | None:
     """Return the problem if an idle cluster runs too many callbacks (L9), or None.
 
     Args:
@@ -177,7 +177,7 @@ def storm(simulation: Simulation, steps: int, seconds: float) -> str | None:
     return None
 
 
-def unrepaired(simulation: Simulation) -> str | None:
+def check_disks_repaired(simulation: Simulation) -> str | None:
     """Return the problem if a disk still has damaged records (L12), or None.
 
     This reads the disks and not the logs, so the brokers have to find the damage themselves.
@@ -189,55 +189,61 @@ def unrepaired(simulation: Simulation) -> str | None:
     return None
 
 
-def wrong_replicas(simulation: Simulation) -> Unmet | None:
+def check_replicas_equal(simulation: Simulation) -> Unmet | None:
     """Return which replicas lack records or differ (R20, R21), or None."""
     model = simulation.invariants.model
     image = model.image
     assert image is not None
-    for name, state in _partitions(image):
+    for name, state in _all_partitions(image):
         partition = model.find(image.topics[name.topic].topic_id, name.partition)
-        logs = [(broker, _log(model.brokers[broker], name)) for broker in state.replicas]
+        logs = [
+            (broker, _replica_log(model.brokers[broker], name)) for broker in state.replicas
+        ]
         present = [(broker, log) for broker, log in logs if log is not None]
         if partition is None or not present:
             continue
-        missing = _lost(partition)
+        missing = _check_committed_records_exist(partition)
         if missing is not None:
             return "R20", Problem(missing, name, partition.true_watermark - 1)
         # Replicas compact at different times. Below the gaps only the newest values are equal.
         start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
         first_broker, first = present[0]
-        content = _content(first, start)
-        epochs = _epochs(first, start)
+        content = _log_bytes_from(first, start)
+        epochs = _leader_epochs_from(first, start)
         # One replica may have removed aborted records before a permitted loss took their marker.
         has_lost = partition.permitted_losses > 0 or partition.revived
         compacted = first.config.compacted and not has_lost
         # A follower keeps a log start offset that its new leader has not received.
         kept = max(log.log_start_offset for _, log in present)
         for broker, log in present[1:]:
-            same = _content(log, start) == content
-            if not same or (compacted and _values(log, kept) != _values(first, kept)):
+            same = _log_bytes_from(log, start) == content
+            if not same or (
+                compacted and _newest_values_from(log, kept) != _newest_values_from(first, kept)
+            ):
                 text = f"{name} differs between the brokers {first_broker} and {broker}"
                 return "R21", Problem(text, name)
             may_differ = model.forgets_producers or partition.given_up
-            if not may_differ and _producers(log, start) != _producers(first, start):
+            if not may_differ and _producer_states_from(log, start) != _producer_states_from(
+                first, start
+            ):
                 return "R21", (
                     f"{name}: broker {first_broker} has the producer state {first.producers}, "
                     f"broker {broker} {log.producers}"
                 )
-            if _epochs(log, start) != epochs:
+            if _leader_epochs_from(log, start) != epochs:
                 return "R21", (
                     f"{name}: broker {first_broker} has the leader epochs {epochs}, broker {broker} "
-                    f"{_epochs(log, start)}"
+                    f"{_leader_epochs_from(log, start)}"
                 )
     return None
 
 
-def _values(log: PartitionLog, start: Offset) -> dict[bytes, tuple[Offset, bytes]]:
+def _newest_values_from(log: PartitionLog, start: Offset) -> dict[bytes, tuple[Offset, bytes]]:
     """Return the newest value of each key, with its offset, from `start` on."""
-    return {key: found for key, found in newest_values(log).items() if found[0] >= start}
+    return {key: newest for key, newest in newest_values(log).items() if newest[0] >= start}
 
 
-def _lost(expected: PartitionModel) -> str | None:
+def _check_committed_records_exist(expected: PartitionModel) -> str | None:
     """Return the problem if no replica has all committed records (R20), or None."""
     last = expected.committed_below(expected.true_watermark)
     if last is None or any(chain.holds(last) for chain in expected.chains.values()):
@@ -245,29 +251,29 @@ def _lost(expected: PartitionModel) -> str | None:
     return f"{expected.name}: no replica has all committed records up to {last.next_offset}"
 
 
-def _content(log: PartitionLog, start: int) -> bytes:
+def _log_bytes_from(log: PartitionLog, start: int) -> bytes:
     batches: list[Batch] = [batch for batch in log.batches() if batch.next_offset > start]
     return b"".join(batch.view for batch in batches)
 
 
-def _producers(log: PartitionLog, start: int) -> dict[int, tuple[object, ...]]:
+def _producer_states_from(log: PartitionLog, start: int) -> dict[int, tuple[object, ...]]:
     """Return the state of the producers that have written from `start` on."""
-    found: dict[int, tuple[object, ...]] = {}
+    states: dict[int, tuple[object, ...]] = {}
     for producer_id, entry in sorted(log.producers.entries.items()):
         if entry.last_offset >= start:
             batches = tuple(kept for kept in entry.batches if kept[2] >= start)
             opened = entry.transaction_start
             since = None if opened is None else max(opened, start)
-            found[producer_id] = (entry.producer_epoch, since, batches)
-    return found
+            states[producer_id] = (entry.producer_epoch, since, batches)
+    return states
 
 
-def _epochs(log: PartitionLog, start: int) -> list[tuple[int, int]]:
+def _leader_epochs_from(log: PartitionLog, start: int) -> list[tuple[int, int]]:
     """Return the epochs that have records, each from `start` on."""
-    found = []
+    epochs = []
     entries = log.epochs.entries
     ends = [*(begin for _, begin in entries), log.log_end_offset][1:]
     for (epoch, begin), end in zip(entries, ends, strict=False):
         if end > max(begin, start):
-            found.append((epoch, max(begin, start)))
-    return found
+            epochs.append((epoch, max(begin, start)))
+    return epochs

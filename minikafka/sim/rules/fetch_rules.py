@@ -64,9 +64,9 @@ def _latest_offsets(answer: Answer) -> Iterator[tuple[Partition, int]]:
     }
     for topic in answer.response["topics"]:
         for result in topic["partitions"]:
-            place = TopicPartition(topic["name"], result["partition_index"])
-            if asked.get(place) == LATEST and result["error_code"] == ErrorCode.NONE:
-                partition = answer.broker.replicas.partition(place)
+            topic_partition = TopicPartition(topic["name"], result["partition_index"])
+            if asked.get(topic_partition) == LATEST and result["error_code"] == ErrorCode.NONE:
+                partition = answer.broker.replicas.partition(topic_partition)
                 if partition is not None:
                     yield partition, result["offset"]
 
@@ -111,14 +111,16 @@ def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
             if result.batches and topic.topic_id != CLUSTER_METADATA_TOPIC_ID:
                 asked = known.partitions.get((topic.topic_id, result.index))
                 wrong = (
-                    None if asked is None else _mismatch(answer, topic.topic_id, asked, result)
+                    None
+                    if asked is None
+                    else _find_follower_log_mismatch(answer, topic.topic_id, asked, result)
                 )
                 if wrong is not None:
                     return f"broker {request.replica_id} receives {wrong}"
     return None
 
 
-def _mismatch(
+def _find_follower_log_mismatch(
     answer: Answer, topic_id: TopicId, asked: FetchPartition, result: FetchPartitionResponse
 ) -> str | None:
     """Return why the records do not continue the follower's log; None if they do."""
@@ -160,14 +162,18 @@ def _only_the_named_leader_responds(answer: Answer) -> str | None:
     broker = answer.broker
     if answer.model.applied_ms.get(broker.node_id) == broker.clock.monotonic_ms():
         return None  # its partitions may not have the metadata that it has just applied
-    for place, result in answer.results():
-        wrong = None if result.error_code else _not_named(answer, place)
+    for topic_partition, result in answer.results():
+        wrong = (
+            None
+            if result.error_code
+            else _check_leader_matches_metadata(answer, topic_partition)
+        )
         if wrong is not None:
             return wrong
     return None
 
 
-def _not_named(answer: Answer, name: TopicPartition) -> str | None:
+def _check_leader_matches_metadata(answer: Answer, name: TopicPartition) -> str | None:
     partition = answer.broker.replicas.partition(name)
     broker = answer.broker
     if partition is None or partition.internal or partition.leader is None:

@@ -23,7 +23,7 @@ LATE_MS = 10_000
 """How much later than its timers a coordinator may act: a fault can pause its process."""
 
 
-def _changed(event: GroupEvent) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
+def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
     """Yield each group of a coordinator before and after its step."""
     for group in event.groups.coordinator.groups():
         before = event.offsets.seen.get(group.group_id)
@@ -39,7 +39,7 @@ def _generations_only_grow(event: GroupEvent) -> str | None:
     """
     if not event.latest:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         ended = (
             before.state is GroupState.PREPARING_REBALANCE
             and group.state is not GroupState.PREPARING_REBALANCE
@@ -102,7 +102,7 @@ def _members_have_joined_their_generation(event: GroupEvent) -> str | None:
         return None
     command = event.offsets.command
     joining_id = command.member_id if isinstance(command, JoinGroup) else ""
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         if group.generation_id == before.generation:
             continue
         for member_id, member in group.members.items():
@@ -123,11 +123,13 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         for member_id, member in before.members.items():
-            if member_id in group.members or _has_gone(event, group, member_id, member):
+            if member_id in group.members or _has_left_or_been_replaced(
+                event, group, member_id, member
+            ):
                 continue
-            wrong = _too_early(event, before, member)
+            wrong = _explain_early_removal(event, before, member)
             if wrong is not None:
                 return Problem(
                     f"group {group.group_id}: {member_id} was removed {wrong}",
@@ -136,24 +138,26 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     return None
 
 
-def _has_gone(
+def _has_left_or_been_replaced(
     event: GroupEvent, group: ClassicGroup, member_id: str, member: SeenMember
 ) -> bool:
     """Return True if a member has left, or a new member has taken over its instance id."""
     command = event.offsets.command
     if isinstance(command, LeaveGroup):
         return any(
-            member_id == each.member_id
+            member_id == leaving.member_id
             or (
-                each.group_instance_id is not None
-                and each.group_instance_id == member.instance_id
+                leaving.group_instance_id is not None
+                and leaving.group_instance_id == member.instance_id
             )
-            for each in command.members
+            for leaving in command.members
         )
     return member.instance_id is not None and member.instance_id in group.static_members
 
 
-def _too_early(event: GroupEvent, before: SeenGroup, member: SeenMember) -> str | None:
+def _explain_early_removal(
+    event: GroupEvent, before: SeenGroup, member: SeenMember
+) -> str | None:
     """Return why a member's removal is too early; None if one of its timeouts has expired."""
     now_ms = event.now_ms
     silent_ms = now_ms - member.heard_ms
@@ -244,13 +248,13 @@ def _offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
     for record in decision.records:
         if not isinstance(record, OffsetCommitted) or record.value is not None:
             continue
-        place = TopicPartition(record.topic, record.partition)
-        known = event.offsets.commits.get((record.group_id, place), ())
-        value = next((each for each in reversed(known) if each is not None), None)
+        partition = TopicPartition(record.topic, record.partition)
+        known = event.offsets.commits.get((record.group_id, partition), ())
+        value = next((commit for commit in reversed(known) if commit is not None), None)
         if (
             value is None
             or event.model.image is None
-            or event.model.image.partition(place) is None
+            or event.model.image.partition(partition) is None
         ):
             continue
         now_ms = event.model.brokers[event.broker].clock.wall_ms()
@@ -258,7 +262,7 @@ def _offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
         since_ms = max(value.commit_timestamp_ms, emptied_ms)
         if value.expire_timestamp_ms < 0 and now_ms - since_ms < limits.offsets_retention_ms:
             return Problem(
-                f"group {record.group_id}: the offset of {place} has expired {now_ms - since_ms} "
+                f"group {record.group_id}: the offset of {partition} has expired {now_ms - since_ms} "
                 f"ms after its last use; offsets.retention is {limits.offsets_retention_ms} ms",
                 group=record.group_id,
             )
@@ -270,7 +274,7 @@ def _assignments_arrive_in_time(event: GroupEvent) -> str | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.waiting_count:
         return None
-    for before, group in _changed(event):
+    for before, group in _groups_before_and_after(event):
         if not (group.state is before.state is GroupState.COMPLETING_REBALANCE):
             continue
         waited_ms = event.now_ms - before.began_ms

@@ -18,11 +18,11 @@ from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.compacted_records import gone, misses
+from minikafka.sim.model.compacted_records import lacks_any_offset, removed_newest_records
 from minikafka.sim.model.consumer_group_model import modern_groups
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.log_chains import Chain, Entry, readable_batches
-from minikafka.sim.model.metadata_history import note_election
+from minikafka.sim.model.metadata_history import record_unclean_election
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import (
     Answer,
@@ -81,13 +81,13 @@ class InvariantObserver:
         self._broker = broker
         self._model.brokers[self._id] = broker
         self._model.disks[self._id] = broker.directory_id
-        self._model.started(self._id, broker.lifecycle.incarnation_id)
-        self._run("started", StartEvent(broker, self._model))
+        self._model.record_start(self._id, broker.lifecycle.incarnation_id)
+        self._run_checks("started", StartEvent(broker, self._model))
         self._model.damaged.pop(self._id, None)
 
     def stopped(self) -> None:
         """Store a clean shutdown."""
-        self._model.stopped(self._id)
+        self._model.record_clean_shutdown(self._id)
 
     def opened(self, log: PartitionLog) -> None:
         """Compare the log on the disk with the log before the crash."""
@@ -100,17 +100,21 @@ class InvariantObserver:
         if old is not None:
             chain.earlier_watermark = max(old.earlier_watermark, old.log.high_watermark)
         batches, damaged = readable_batches(log)
-        self._note(log, expected, chain, batches, old)
+        self._append_and_check(log, expected, chain, batches, old)
         if damaged and old is not None:
             # The log still stands for the damaged records: the broker copies them later.
-            chain.resume(old, log.log_end_offset)
+            chain.restore_unreadable_entries(old, log.log_end_offset)
             if chain.end >= old.end:
                 chain.disk_losses -= 1
-        self._run("opened", OpenEvent(self._id, log, expected, chain, old))
+        self._run_checks("opened", OpenEvent(self._id, log, expected, chain, old))
         expected.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
             expected.note_loss(self._id, chain.end, old.end)
-        if old is not None and losses > old.disk_losses and _may_lack_earlier(log, old.log):
+        if (
+            old is not None
+            and losses > old.disk_losses
+            and _may_lack_earlier_records(log, old.log)
+        ):
             expected.note_loss(self._id, 0, old.end)
         if losses and (disk := self._model.files.get(self._id)) is not None:
             if disk.content(missing_records_file(log.name)):
@@ -127,13 +131,15 @@ class InvariantObserver:
         chain = expected.chains[self._id]
         before = chain.end
         had_any = bool(chain.entries)
-        self._note(log, expected, chain, batches, self._leaders_chain(log, expected))
-        if had_any and misses(expected.forgotten, batches, before, chain.end):
+        self._append_and_check(
+            log, expected, chain, batches, self._leaders_chain(log, expected)
+        )
+        if had_any and lacks_any_offset(expected.forgotten, batches, before, chain.end):
             expected.revived = True
         if self._id in expected.losses and chain.end >= expected.true_watermark:
             del expected.losses[self._id]
 
-    def _note(
+    def _append_and_check(
         self,
         log: PartitionLog,
         expected: PartitionModel,
@@ -144,13 +150,17 @@ class InvariantObserver:
         if batches:
             before = chain.end
             entries = [
-                entry for batch in batches for entry in expected.followed(chain, batch, source)
+                entry
+                for batch in batches
+                for entry in expected.append_to_chain(chain, batch, source)
             ]
-            self._run("appended", self._replica(log, expected, chain, entries, before))
+            self._run_checks(
+                "appended", self._replica_event(log, expected, chain, entries, before)
+            )
 
     def _leaders_chain(self, log: PartitionLog, expected: PartitionModel) -> Chain | None:
         """Return the log that a follower copies; None for a leader."""
-        partition = self._model.hosted(self._id, log)
+        partition = self._model.hosted_partition(self._id, log)
         follower = None if partition is None else partition.follower
         return None if follower is None else expected.chains.get(follower.leader_id)
 
@@ -158,39 +168,41 @@ class InvariantObserver:
         """Remove truncated batches from the model and check the truncation."""
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
-        removed = chain.cut(log.log_end_offset)
+        removed = chain.truncate(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
             # A snapshot replaces the previous log, and may reach beyond it.
             start = log.log_end_offset
             source = self._leaders_chain(log, expected)
             chain.restart(start, expected.root_hash(start, source))
-        self._run("truncated", self._replica(log, expected, chain, removed, old_end))
+        self._run_checks(
+            "truncated", self._replica_event(log, expected, chain, removed, old_end)
+        )
 
     def watermark_moved(self, log: PartitionLog, old: Offset) -> None:
         """Add newly committed batches to the model and check the high watermark."""
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
-        replica = self._replica(log, expected, chain, (), old)
+        replica = self._replica_event(log, expected, chain, (), old)
         later = max(expected.unclean_elections, default=0)
         if 0 <= replica.epoch < later and expected.generation < later:
             # This leader has not applied the unclean election that ended its history.
             expected.generation = later
         if 0 <= replica.epoch < expected.generation:
-            expected.lost_late(chain.between(old, log.high_watermark))
-        self._run("watermark", replica)
+            expected.permit_deposed_leader_losses(chain.between(old, log.high_watermark))
+        self._run_checks("watermark", replica)
         if replica.leads and log.high_watermark > expected.true_watermark:
-            self._note_promise(expected, log)
+            self._record_min_isr(expected, log)
             expected.committed += chain.between(expected.true_watermark, log.high_watermark)
             try:
-                self._replay(
-                    _readable(log, expected), expected, is_lossy=expected.may_have_lost
+                self._replay_coordinator_log(
+                    _log_without_holes(log, expected), expected, is_lossy=expected.may_have_lost
                 )
             except DamagedRecords:  # the only copy of these records
-                self._replay(log, expected, is_lossy=True)
+                self._replay_coordinator_log(log, expected, is_lossy=True)
         if log.partition == METADATA_PARTITION:
-            self._learn_before_brokers(log)
+            self._update_metadata_at_commit(log)
 
-    def _learn_before_brokers(self, log: PartitionLog) -> None:
+    def _update_metadata_at_commit(self, log: PartitionLog) -> None:
         """Store and check metadata at its commit, if the broker applies it after a delay."""
         broker = self._broker
         if broker is None or not broker.config.metadata_apply_delay_ms:
@@ -199,30 +211,34 @@ class InvariantObserver:
         end = log.high_watermark
         if known.offset < end:
             batches = list(committed_batches(log, known.offset, end))
-            records = [decode_record(each) for batch in batches for each in batch.payloads]
-            self._learn(broker, *known.apply(records, end, batches[-1].epoch))
+            records = [
+                decode_record(payload) for batch in batches for payload in batch.payloads
+            ]
+            self._update_metadata(broker, *known.apply(records, end, batches[-1].epoch))
 
-    def _replay(self, log: PartitionLog, expected: PartitionModel, *, is_lossy: bool) -> None:
+    def _replay_coordinator_log(
+        self, log: PartitionLog, expected: PartitionModel, *, is_lossy: bool
+    ) -> None:
         """Apply and check the newly committed records of a coordinator's partition."""
         model = self._model
         topic = log.partition.topic
         end = expected.true_watermark
         if topic == OFFSETS_TOPIC:
-            model.groups.committed(log, end, may_have_lost=is_lossy)
+            model.groups.apply_committed(log, end, may_have_lost=is_lossy)
         elif topic == SHARE_STATE_TOPIC:
-            model.shares.committed(log, end, may_have_lost=is_lossy)
+            model.shares.apply_committed(log, end, may_have_lost=is_lossy)
         elif topic == TRANSACTIONS_TOPIC:
             model.transactions.note_loss(may_have_lost=is_lossy)
-            for step in model.transactions.committed(log, end):
-                self._run("transacted", TransactionEvent(*step[:4], model, step.idle_ms))
+            for step in model.transactions.apply_committed(log, end):
+                self._run_checks("transacted", TransactionEvent(*step[:4], model, step.idle_ms))
 
-    def _note_promise(self, expected: PartitionModel, log: PartitionLog) -> None:
+    def _record_min_isr(self, expected: PartitionModel, log: PartitionLog) -> None:
         broker = self._broker
         partition = None if broker is None else broker.replicas.partition(log.partition)
         leader = None if partition is None else partition.leader
         if leader is not None:
-            known = self._model.complete(log.topic_id, log.partition.partition)
-            expected.note_promise(expected.true_watermark, min(leader.min_isr, known))
+            known = self._model.count_isr_and_elr(log.topic_id, log.partition.partition)
+            expected.record_min_isr(expected.true_watermark, min(leader.min_isr, known))
 
     def compacted(
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
@@ -233,34 +249,36 @@ class InvariantObserver:
         end = sources[-1].next_offset
         expected.compacted_below = max(expected.compacted_below, end)
         chain = expected.chains[self._id]
-        chain.thin(start, end, [batch.base_offset for batch in batches])
+        chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
         assert self._broker is not None, "only a running broker compacts"
-        expected.forgotten += [record.offset for _, record in gone(log, sources)]
+        expected.forgotten += [
+            record.offset for _, record in removed_newest_records(log, sources)
+        ]
         event = CompactedLog(self._id, log, sources, batches, self._broker.clock, chain)
-        self._run("compacted", event)
+        self._run_checks("compacted", event)
 
     def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
         """Check the copy that a repair has taken from a replica, which may have compacted it."""
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
-        segment = next(each for each in log.segments if each.next_offset > start)
+        segment = next(segment for segment in log.segments if segment.next_offset > start)
         inside = takewhile(lambda batch: batch.base_offset < end, segment.batches_from(start))
-        batches = [each for each in inside if each.base_offset >= start]
-        batches = [each for each in batches if not is_placeholder(each)]
-        chain.thin(start, end, [batch.base_offset for batch in batches])
-        self._run("filled", RepairEvent(self._id, expected, chain, batches))
+        batches = [batch for batch in inside if batch.base_offset >= start]
+        batches = [batch for batch in batches if not is_placeholder(batch)]
+        chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
+        self._run_checks("filled", RepairEvent(self._id, expected, chain, batches))
 
     def deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
-        self._forget(self._model.partition(log))
+        self._forget_replica(self._model.partition(log))
 
     def strays_deleted(self, names: Sequence[str]) -> None:
         """Remove replicas that were reassigned while the broker was down."""
         for expected in self._model.partitions.values():
             if expected.name in names:
-                self._forget(expected)
+                self._forget_replica(expected)
 
-    def _forget(self, expected: PartitionModel) -> None:
+    def _forget_replica(self, expected: PartitionModel) -> None:
         for known in (expected.chains, expected.losses, expected.kept, expected.closed_at):
             known.pop(self._id, None)
         expected.deleted_below.pop(self._id, None)
@@ -271,17 +289,17 @@ class InvariantObserver:
         event = SnapshotEvent(
             self._broker, snapshot, image, self._model, self._invariants.history
         )
-        self._run("snapshot", event)
+        self._run_checks("snapshot", event)
 
     def led(self, partition: Partition) -> None:
         """Check a new leader."""
         log = partition.log
         expected = self._model.partition(log)
         chain = expected.chains[self._id]
-        replica = self._replica(log, expected, chain, (), log.log_end_offset)
+        replica = self._replica_event(log, expected, chain, (), log.log_end_offset)
         expected.leaders.setdefault(replica.epoch, self._id)
         isr = () if partition.leader is None else tuple(partition.leader.isr)
-        self._run("led", replica._replace(isr=isr))
+        self._run_checks("led", replica._replace(isr=isr))
         expected.begun.setdefault(replica.epoch, expected.true_watermark)
         if log.partition.topic == TRANSACTIONS_TOPIC:
             # A new coordinator acts on its loaded state before the high watermark moves again.
@@ -291,9 +309,11 @@ class InvariantObserver:
         """Store the newest committed metadata and check it."""
         assert self._broker is not None, "only a running broker applies metadata"
         self._model.applied_ms[self._id] = self._broker.clock.monotonic_ms()
-        self._learn(self._broker, image, delta)
+        self._update_metadata(self._broker, image, delta)
 
-    def _learn(self, broker: Broker, image: MetadataImage, delta: MetadataDelta) -> None:
+    def _update_metadata(
+        self, broker: Broker, image: MetadataImage, delta: MetadataDelta
+    ) -> None:
         known = self._model.image
         model = self._model
         newest = known is None or image.offset > known.offset
@@ -303,9 +323,9 @@ class InvariantObserver:
                 model.controller_since_ms = broker.clock.monotonic_ms()
         log = model.metadata_log(self._id)
         for recorded in self._invariants.history.read(model, self._id, log, image):
-            note_election(recorded)
-            self._run("recorded", recorded)
-        self._run(
+            record_unclean_election(recorded)
+            self._run_checks("recorded", recorded)
+        self._run_checks(
             "applied",
             ApplyEvent(self._id, image, delta, model, newest, known if newest else None),
         )
@@ -313,7 +333,7 @@ class InvariantObserver:
     def produced(self, partition: Partition, acks: int) -> None:
         """Check the ISR of a leader that has appended a producer's batch."""
         assert partition.leader is not None
-        self._run("produced", ProduceEvent(self._id, partition.leader, acks))
+        self._run_checks("produced", ProduceEvent(self._id, partition.leader, acks))
 
     def isr_considered(
         self,
@@ -325,7 +345,7 @@ class InvariantObserver:
         """Check the ISR that a leader requests."""
         expected = self._model.partition(partition.log)
         event = IsrConsidered(self._id, expected, leader, change, now_ms, self._model)
-        self._run("isr", event)
+        self._run_checks("isr", event)
 
     def end_asked(self, command: EndTransaction) -> None:
         """Store a requested commit or abort. T2 and T11 allow no other one."""
@@ -340,10 +360,12 @@ class InvariantObserver:
         now: Moment,
     ) -> None:
         """Check a command that a group coordinator accepts, and store it for the next step."""
-        offsets, latest, _ = self._coordinates(groups)
-        self._run("commanded", CommandEvent(self._id, groups, offsets, command, now.ms, latest))
+        offsets, latest, _ = self._coordinator_status(groups)
+        self._run_checks(
+            "commanded", CommandEvent(self._id, groups, offsets, command, now.ms, latest)
+        )
         if latest:
-            offsets.commanded(command, groups.coordinator.groups(), now.ms)
+            offsets.record_command(command, groups.coordinator.groups(), now.ms)
 
     def coordinated(
         self,
@@ -354,13 +376,13 @@ class InvariantObserver:
         """Check a step of a group coordinator."""
         if groups.loading:
             return
-        offsets, latest, first = self._coordinates(groups)
+        offsets, latest, first = self._coordinator_status(groups)
         assert self._broker is not None
         now_ms = self._broker.clock.monotonic_ms()
         leader = groups.partition.leader
         if leader is not None and len(leader.isr) < leader.min_isr:
             offsets.refused_ms = now_ms
-        self._run(
+        self._run_checks(
             "coordinated",
             GroupEvent(
                 self._id, groups, offsets, now_ms, latest, first, decision, answer, self._model
@@ -374,16 +396,16 @@ class InvariantObserver:
             if decision is not None:
                 offsets.command = None
 
-    def _coordinates(
+    def _coordinator_status(
         self, groups: CoordinatorRunner[GroupCoordinator]
     ) -> tuple[OffsetsModel, bool, bool]:
         """Return the model, whether the coordinator is the latest, and whether it is new."""
         partition = groups.partition
-        offsets = self._model.groups.of(partition.topic_partition.partition)
+        offsets = self._model.groups.for_partition(partition.topic_partition.partition)
         if self._model.partition(partition.log).may_have_lost:
             offsets.may_have_lost = True
         before = offsets.tenure
-        latest = partition.leader is not None and offsets.enter(
+        latest = partition.leader is not None and offsets.register_coordinator(
             groups.tenure, partition.leader.leader_epoch
         )
         return offsets, latest and not offsets.may_have_lost, offsets.tenure is not before
@@ -412,18 +434,18 @@ class InvariantObserver:
             from_broker,
             self._invariants.history,
         )
-        self._invariants.look_at(answer)
+        self._invariants.check_response(answer)
         for callback in self._invariants.on_answer:
             callback(answer)
 
     def failed(self, api_key: int, error: Exception) -> None:
         """Report an exception of a request handler."""
-        self._run("failed", FailureEvent(self._id, api_key, error))
+        self._run_checks("failed", FailureEvent(self._id, api_key, error))
 
-    def _run(self, hook: Hook, event: object) -> None:
+    def _run_checks(self, hook: Hook, event: object) -> None:
         self._invariants.run(hook, event)
 
-    def _replica(
+    def _replica_event(
         self,
         log: PartitionLog,
         expected: PartitionModel,
@@ -431,21 +453,21 @@ class InvariantObserver:
         entries: Sequence[Entry],
         before: Offset,
     ) -> Replica:
-        partition = self._partition(log)
+        partition = self._partition_of_log(log)
         leader = None if partition is None else partition.leader
         epoch = -1 if leader is None else leader.leader_epoch
         return Replica(
             self._id, log, expected, chain, epoch, entries, before, (), partition, self._model
         )
 
-    def _partition(self, log: PartitionLog) -> Partition | None:
+    def _partition_of_log(self, log: PartitionLog) -> Partition | None:
         if self._broker is None:
             return None
         partition = self._broker.replicas.partition(log.partition)
         return None if partition is None or partition.log is not log else partition
 
 
-def _readable(log: PartitionLog, expected: PartitionModel) -> PartitionLog:
+def _log_without_holes(log: PartitionLog, expected: PartitionModel) -> PartitionLog:
     """Return the log; if it has holes, that of another replica with the committed records."""
     if log.holes and expected.committed:
         for chain in expected.chains.values():
@@ -454,7 +476,7 @@ def _readable(log: PartitionLog, expected: PartitionModel) -> PartitionLog:
     return log
 
 
-def _may_lack_earlier(log: PartitionLog, old: PartitionLog) -> bool:
+def _may_lack_earlier_records(log: PartitionLog, old: PartitionLog) -> bool:
     """Return True if a log that has shrunk may lack records before its end."""
     starts_later = log.log_start_offset > old.log_start_offset
     return log.size_bytes < old.size_bytes and (starts_later or log.gaps_below > 0)

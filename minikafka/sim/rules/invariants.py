@@ -304,7 +304,7 @@ def responder_of(answer: Answer, group_id: str) -> Responder | None:
     broker = answer.broker
     index = broker.groups.partition_for(group_id)
     partition = broker.replicas.partition(TopicPartition(OFFSETS_TOPIC, index))
-    offsets = answer.model.groups.of(index)
+    offsets = answer.model.groups.for_partition(index)
     if partition is None or answer.model.partition(partition.log).may_have_lost:
         return None
     epoch = -1 if partition.leader is None else partition.leader.leader_epoch
@@ -372,35 +372,35 @@ class Invariants:
 
     def run(self, hook: Hook, event: object) -> None:
         """Run the checks of a hook."""
-        self._call(self.hooks[hook], event)
+        self._run_checks(self.hooks[hook], event)
 
-    def look_at(self, answer: Answer) -> None:
+    def check_response(self, answer: Answer) -> None:
         """Run the checks for a response of its API."""
         checks = self.hooks["answered"]
         if self._sorted_in != len(checks):
             self._by_api.clear()
             self._sorted_in = len(checks)
         key = answer.api_key
-        found = self._by_api.get(key)
-        if found is None:
-            found = self._by_api[key] = [
-                each for each in checks if key in ABOUT.get(each[1], (key,))
+        api_checks = self._by_api.get(key)
+        if api_checks is None:
+            api_checks = self._by_api[key] = [
+                entry for entry in checks if key in ABOUT.get(entry[1], (key,))
             ]
-        self._call(found, answer)
+        self._run_checks(api_checks, answer)
 
-    def _call(self, checks: Sequence[tuple[str, Check]], event: object) -> None:
+    def _run_checks(self, checks: Sequence[tuple[str, Check]], event: object) -> None:
         for name, function in checks:
             try:
                 text = function(event)
             except Exception as error:  # noqa: BLE001 - a broker would swallow the error
                 # A check may be the first reader of damaged records.
-                text = None if _is_disk(error) else f"the check itself failed: {error!r}"
+                text = None if _is_disk_error(error) else f"the check itself failed: {error!r}"
             if text is not None:
-                found = text.subject if isinstance(text, Problem) else subject_of(event)
-                self.report(name, text, found)
+                subject = text.subject if isinstance(text, Problem) else subject_of(event)
+                self.report(name, text, subject)
 
 
-def _is_disk(error: Exception) -> bool:
+def _is_disk_error(error: Exception) -> bool:
     """Return True if a broker cannot read its log, because a fault has damaged its disk."""
     return isinstance(error, KafkaError) and error.code in (
         ErrorCode.CORRUPT_MESSAGE,

@@ -59,7 +59,7 @@ def _gapless_offsets(replica: Replica) -> str | None:
 @check("R2", "watermark")
 def _committed_prefix_agreement(replica: Replica) -> str | None:
     """Below its high watermark, a replica's log equals the committed log."""
-    if not replica.leads and not _follows(replica):
+    if not replica.leads and not _is_current_follower(replica):
         return None
     expected = replica.expected
     watermark = replica.log.high_watermark
@@ -70,13 +70,13 @@ def _committed_prefix_agreement(replica: Replica) -> str | None:
             f"{watermark}, but its log differs from the committed log below "
             f"{agreed.next_offset}",
             expected.name,
-            expected.first_lacking(replica.chain),
+            expected.first_missing_offset(replica.chain),
             replica.broker,
         )
     return None
 
 
-def _follows(replica: Replica) -> bool:
+def _is_current_follower(replica: Replica) -> bool:
     """Return True if a replica follows in the partition's current history.
 
     The metadata log and replicas with a disk loss do not count.
@@ -138,26 +138,26 @@ def _leader_completeness(replica: Replica) -> str | None:
     chain = replica.chain
     if expected.unclean_epoch is not None and replica.epoch >= expected.unclean_epoch:
         expected.unclean_epoch = None
-        expected.forget_lacking(chain, replica.epoch)
+        expected.drop_lost_commits(chain, replica.epoch)
         return None
     # `Chain.holds` is True for records before the log's start, even if a disk has lost them.
     first = expected.lost_with_first_file(replica.broker)
     if first and _loss_is_permitted(replica, first):
         expected.permit_loss(first)
     # A broker that applies its election after the next one lacks the later leader's records.
-    watermark = expected.committed_by(replica.epoch)
+    watermark = expected.committed_end_at_epoch(replica.epoch)
     last = expected.committed_below(watermark)
     if last is None or chain.holds(last) or not replica.leads:
         return None
     missing = [entry for entry in expected.committed if not chain.holds(entry)]
     if _loss_is_permitted(replica, missing):
-        expected.forget_lacking(chain, replica.epoch)
+        expected.drop_lost_commits(chain, replica.epoch)
         return None
     return Problem(
         f"broker {replica.broker} leads {expected.name}, but its log ends at "
         f"{chain.end} or differs from the committed log, which ends at {watermark}",
         expected.name,
-        expected.first_lacking(chain),
+        expected.first_missing_offset(chain),
         replica.broker,
     )
 
@@ -180,7 +180,7 @@ def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
 
 
 @check("R13", "truncated")
-def _truncation_spares_the_committed(replica: Replica) -> str | None:
+def _truncation_keeps_committed_records(replica: Replica) -> str | None:
     """A truncation removes no committed record, unless the disk had lost data.
 
     In the metadata log it may remove records that were committed in a later epoch than the
@@ -194,7 +194,7 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
     end = first.next_offset
     committed = expected.true_watermark
     if expected.internal and living is not None:
-        committed = expected.committed_by(living.quorum.machine.epoch)
+        committed = expected.committed_end_at_epoch(living.quorum.machine.epoch)
     if end <= committed and expected.committed_hash(end) == first.prefix_hash:
         log_start = max(chain.log.log_start_offset for chain in expected.chains.values())
         if (
@@ -210,7 +210,7 @@ def _truncation_spares_the_committed(replica: Replica) -> str | None:
 
 
 @check("R22", "answered", ApiKey.DELETE_RECORDS)
-def _note_deletion(answer: Answer) -> None:
+def _record_low_watermark(answer: Answer) -> None:
     """Store the confirmed low watermark for the in-sync replicas that it waited for."""
     for topic in answer.response["topics"]:
         for result in topic["partitions"]:
@@ -238,19 +238,19 @@ def _deleted_records_stay_deleted(replica: Replica) -> str | None:
 
 @check("R15", "truncated")
 @check("R15", "led")
-def _epochs_are_those_of_the_batches(replica: Replica) -> str | None:
+def _epoch_cache_matches_batches(replica: Replica) -> str | None:
     """The epoch cache matches the batches. Only a leader's last epoch may have no batch."""
-    return _wrong_epochs(replica.broker, replica.log, led=replica.epoch >= 0)
+    return _check_epoch_cache(replica.broker, replica.log, led=replica.epoch >= 0)
 
 
 @check("R15", "appended")
-def _new_epochs_are_noted(replica: Replica) -> str | None:
+def _new_epochs_enter_epoch_cache(replica: Replica) -> str | None:
     """The first batch of an epoch adds the epoch and its start offset to the epoch cache."""
     first = len(replica.chain.entries) - len(replica.entries)
     before = replica.chain.entries[first - 1].epoch if first else -1
     if replica.entries[-1].epoch == before or replica.partition is None:
         return None
-    return _wrong_epochs(replica.broker, replica.log, led=replica.epoch >= 0)
+    return _check_epoch_cache(replica.broker, replica.log, led=replica.epoch >= 0)
 
 
 @check("R15", "isr")
@@ -268,10 +268,10 @@ def _leaders_know_their_epoch(event: IsrConsidered) -> str | None:
 @check("R15", "opened")
 def _epochs_are_recovered(opened: OpenEvent) -> str | None:
     """The epoch cache of a recovered log matches its batches."""
-    return _wrong_epochs(opened.broker, opened.log, led=False)
+    return _check_epoch_cache(opened.broker, opened.log, led=False)
 
 
-def _wrong_epochs(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | None:
+def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | None:
     try:
         offsets = log.log_start_offset, log.log_end_offset, log.gaps_below
         check_epochs(log.epochs, log.segments, *offsets)
@@ -289,7 +289,7 @@ def _wrong_epochs(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | No
 
 
 @check("R7", "opened")
-def _watermark_is_not_made_up(opened: OpenEvent) -> str | None:
+def _restart_does_not_raise_watermark(opened: OpenEvent) -> str | None:
     """A restart does not raise the high watermark of a replica.
 
     The checkpoint can be that of an earlier process, if the last one lost committed records and
@@ -311,7 +311,7 @@ def _watermark_is_not_made_up(opened: OpenEvent) -> str | None:
 
 
 @check("C11", "opened")
-def _files_are_those_of_the_topic(opened: OpenEvent) -> str | None:
+def _opened_log_matches_topic_id(opened: OpenEvent) -> str | None:
     """A broker opens only records that it has written under the same topic id (KIP-516)."""
     if opened.old is None and opened.chain.entries:
         return (

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 @check("C2", "recorded")
-def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
+def _leader_isr_and_elr_are_consistent(recorded: Recorded) -> str | None:
     """The leader, if any, is in the ISR. ISR and ELR are disjoint subsets of the replicas.
 
     The ELR is empty while the ISR has min.insync.replicas members (KIP-966). The configs and
@@ -53,7 +53,7 @@ def _leader_isr_and_elr_fit(recorded: Recorded) -> str | None:
 @check("C3", "applied")
 def _isr_is_alive(applied: ApplyEvent) -> str | None:
     """No member of an ISR is fenced or shutting down, not even the last one."""
-    for name, partition in _looked_at(applied):
+    for name, partition in _partitions_to_check(applied):
         dead = [member for member in partition.isr if not _is_alive(applied.image, member)]
         if dead:
             return (
@@ -63,7 +63,9 @@ def _isr_is_alive(applied: ApplyEvent) -> str | None:
     return None
 
 
-def _looked_at(applied: ApplyEvent) -> Iterator[tuple[TopicPartition, PartitionImage]]:
+def _partitions_to_check(
+    applied: ApplyEvent,
+) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     """Yield the partitions that changed; all partitions if a broker changed."""
     image = applied.image
     delta = applied.delta

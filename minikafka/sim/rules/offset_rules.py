@@ -32,14 +32,14 @@ _INDEX = struct.Struct(">i")
 @check("G1", "answered", ApiKey.SYNC_GROUP)
 def _note_generation(answer: Answer) -> str | None:
     """Store the generation of a delivered assignment. The group must not fall below it."""
-    responder = _synced(answer)
+    responder = _successful_sync_responder(answer)
     if responder is not None:
         history = responder.offsets.history(answer.request.group_id)
         history.synced = max(history.synced, answer.request.generation_id)
     return None
 
 
-def _synced(answer: Answer) -> Responder | None:
+def _successful_sync_responder(answer: Answer) -> Responder | None:
     """Return the coordinator that sends an assignment; None for any other response."""
     if answer.response["error_code"] != ErrorCode.NONE:
         return None
@@ -52,7 +52,7 @@ def _partitions_have_one_owner(answer: Answer) -> str | None:
 
     The rule holds within one generation.
     """
-    responder = _synced(answer)
+    responder = _successful_sync_responder(answer)
     if responder is None:
         return None
     request = answer.request
@@ -121,9 +121,11 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     joined = history.joined.setdefault(label, {})
     joined[response["member_id"]] = None
     if response["members"]:
-        history.listed[label] = tuple(each["member_id"] for each in response["members"])
+        history.listed[label] = tuple(member["member_id"] for member in response["members"])
     listed = history.listed.get(label)
-    missing = [] if listed is None else [each for each in joined if each not in listed]
+    missing = (
+        [] if listed is None else [member_id for member_id in joined if member_id not in listed]
+    )
     if missing:
         return f"{where}: the leader receives the members {listed}, without {missing[0]}"
     return None
@@ -141,9 +143,11 @@ def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
     if responder is None or not response["leader"]:  # a group of the consumer protocol has none
         return None
     [own] = {
-        each.metadata for each in request.protocols if each.name == response["protocol_name"]
+        protocol.metadata
+        for protocol in request.protocols
+        if protocol.name == response["protocol_name"]
     }
-    listed = [(each["member_id"], each["metadata"]) for each in response["members"]]
+    listed = [(member["member_id"], member["metadata"]) for member in response["members"]]
     known = responder.offsets.history(request.group_id).subscribed
     for member, metadata in ((response["member_id"], own), *listed):
         if known.setdefault((responder.epoch, generation, member), metadata) != metadata:
@@ -153,24 +157,26 @@ def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
 
 def _has_static_members(responder: Responder, group_id: str) -> bool:
     seen = responder.offsets.seen.get(group_id)
-    return seen is None or any(each.instance_id is not None for each in seen.members.values())
+    return seen is None or any(
+        member.instance_id is not None for member in seen.members.values()
+    )
 
 
 # --- offsets -------------------------------------------------------------------------------
 
 
 @check("G4", "coordinated")
-def _coordinators_begin_with_the_true_offsets(event: GroupEvent) -> str | None:
+def _new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
-    found = event.groups.coordinator.offsets()
-    true = event.offsets.folded()
-    if found == true:
+    loaded = event.groups.coordinator.offsets()
+    true = event.offsets.last_committed_offsets()
+    if loaded == true:
         return None
-    label = next(each for each in (*true, *found) if found.get(each) != true.get(each))
+    label = next(key for key in (*true, *loaded) if loaded.get(key) != true.get(key))
     return Problem(
-        f"broker {event.broker} starts to coordinate {label} with {found.get(label)}, "
+        f"broker {event.broker} starts to coordinate {label} with {loaded.get(label)}, "
         f"but {true.get(label)} is committed",
         label[1],
         broker=event.broker,
@@ -189,7 +195,7 @@ def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     ids = [group.group_id for group in coordinator.groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
         for partition, value in coordinator.committed_offsets_of(group_id).items():
-            if _as_stored(value, release) not in event.offsets.commits.get(
+            if _offset_as_stored(value, release) not in event.offsets.commits.get(
                 (group_id, partition), ()
             ):
                 return Problem(
@@ -201,14 +207,14 @@ def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
     return None
 
 
-def _as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
+def _offset_as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
     """Return an offset as the log has it: older formats of the record have no topic id."""
     has_topic_id = value.expire_timestamp_ms < 0 and release >= TOPIC_ID_RELEASE
     return value if has_topic_id else replace(value, topic_id=ZERO_ID)
 
 
 @check("G4", "coordinated")
-def _answers_wait_for_the_log(event: GroupEvent) -> str | None:
+def _responses_wait_for_commit(event: GroupEvent) -> str | None:
     """A successful response waits until the log is committed up to its decision."""
     answer = event.answer
     log = event.groups.partition.log
@@ -238,7 +244,9 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
                 continue
             label = (request.group_id, TopicPartition(name, wanted.partition_index))
             shown = (wanted.committed_offset, wanted.committed_metadata or "")
-            if not _show(responder.offsets, label, shown, ordered=responder.latest):
+            if not _record_seen_offset(
+                responder.offsets, label, shown, ordered=responder.latest
+            ):
                 return Problem(
                     f"{label}: the commit of {shown} was acknowledged but is not committed",
                     label[1],
@@ -254,18 +262,20 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
 
     A deposed coordinator may still return an older committed offset.
     """
-    for group_id, topics in _read(answer):
+    for group_id, topics in _offset_fetch_groups(answer):
         responder = responder_of(answer, group_id)
         if responder is None:
             continue
         for topic in topics:
             name = topic.get("name") or answer.model.topic_ids.get(topic["topic_id"], "")
-            for each in topic["partitions"]:
-                if each["error_code"] != ErrorCode.NONE:
+            for partition in topic["partitions"]:
+                if partition["error_code"] != ErrorCode.NONE:
                     continue
-                label = (group_id, TopicPartition(name, each["partition_index"]))
-                shown = (each["committed_offset"], each["metadata"] or "")
-                if not _show(responder.offsets, label, shown, ordered=responder.latest):
+                label = (group_id, TopicPartition(name, partition["partition_index"]))
+                shown = (partition["committed_offset"], partition["metadata"] or "")
+                if not _record_seen_offset(
+                    responder.offsets, label, shown, ordered=responder.latest
+                ):
                     return Problem(
                         f"{label}: broker {answer.broker.node_id} returns {shown}, but the last commits "
                         f"were {responder.offsets.commits.get(label, [])[-3:]}",
@@ -276,7 +286,7 @@ def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
     return None
 
 
-def _read(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
+def _offset_fetch_groups(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
     """Yield each group of an OffsetFetch response with its topics."""
     response = answer.response
     if "groups" not in response:
@@ -286,7 +296,7 @@ def _read(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
         yield group["group_id"], group["topics"]
 
 
-def _show(
+def _record_seen_offset(
     offsets: OffsetsModel,
     label: tuple[str, TopicPartition],
     shown: tuple[int, str],
@@ -300,14 +310,16 @@ def _show(
     """
     commits = offsets.commits.get(label, [])
     least = offsets.shown.get(label, -1)
-    places = [index for index, value in enumerate(commits) if _said(value) == shown]
+    matches = [
+        index for index, value in enumerate(commits) if _offset_and_metadata(value) == shown
+    ]
     if shown[0] == NO_OFFSET:
-        places.insert(0, -1)
-    fitting = [index for index in places if index >= least]
+        matches.insert(0, -1)
+    fitting = [index for index in matches if index >= least]
     if fitting:
         offsets.shown[label] = fitting[0]
-    return bool(fitting) or (bool(places) and not ordered)
+    return bool(fitting) or (bool(matches) and not ordered)
 
 
-def _said(value: CommittedOffset | None) -> tuple[int, str]:
+def _offset_and_metadata(value: CommittedOffset | None) -> tuple[int, str]:
     return (NO_OFFSET, "") if value is None else (value.offset, value.metadata)

@@ -17,7 +17,7 @@ from minikafka.core.records.batch import HEADER_BYTES, Batch
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.answer_rules import acknowledged
+from minikafka.sim.rules.answer_rules import acknowledged_batches
 from minikafka.sim.rules.invariants import Answer, OpenEvent, Replica, check
 
 WINDOW = 5
@@ -36,7 +36,7 @@ class _Producer:
     last_offset: Offset = -1
     marker_offset: Offset = field(default=-1, repr=False)
 
-    def take(self, batch: Batch) -> None:
+    def apply_batch(self, batch: Batch) -> None:
         """Apply one batch."""
         marker = decode_marker(batch) if batch.is_control else None
         if batch.is_control and marker is None:
@@ -57,7 +57,7 @@ class _Producer:
         if batch.is_transactional and self.opened is None:
             self.opened = batch.base_offset
 
-    def since(self, start: Offset) -> tuple[object, ...]:
+    def state_since(self, start: Offset) -> tuple[object, ...]:
         """Return the state from `start` on. A broker need not have the state before it."""
         opened = None if self.opened is None else max(self.opened, start)
         batches = [kept for kept in self.batches if kept[2] >= start]
@@ -70,25 +70,28 @@ def _last_sequence(batch: Batch) -> int:
     return (batch.base_sequence + batch.last_offset - batch.base_offset) % _SEQUENCES
 
 
-def _folded(batches: Iterable[Batch]) -> dict[int, _Producer]:
+def _rebuild_producer_states(batches: Iterable[Batch]) -> dict[int, _Producer]:
     """Return the state of each producer according to `batches`."""
-    found: dict[int, _Producer] = {}
+    producers: dict[int, _Producer] = {}
     for batch in batches:
         if batch.producer_id >= 0:
-            found.setdefault(batch.producer_id, _Producer()).take(batch)
-    return {key: each for key, each in found.items() if each.last_offset >= 0}
+            producers.setdefault(batch.producer_id, _Producer()).apply_batch(batch)
+    return {key: producer for key, producer in producers.items() if producer.last_offset >= 0}
 
 
 def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
     """Yield the earlier batches of a batch's producer, newest first."""
     for segment in reversed(log.segments):
-        for each in reversed(list(segment.all_batches())):
-            if is_placeholder(each):
+        for earlier in reversed(list(segment.all_batches())):
+            if is_placeholder(earlier):
                 raise DamagedRecords(segment.name, 0)
-            if each.last_offset < log.log_start_offset:
+            if earlier.last_offset < log.log_start_offset:
                 return
-            if each.producer_id == batch.producer_id and each.base_offset < batch.base_offset:
-                yield each
+            if (
+                earlier.producer_id == batch.producer_id
+                and earlier.base_offset < batch.base_offset
+            ):
+                yield earlier
 
 
 def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
@@ -98,17 +101,17 @@ def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
     """
     model = replica.model
     later = batch
-    for each in earlier_batches(replica.log, batch):
-        is_open = each.is_transactional and not each.is_control
+    for earlier in earlier_batches(replica.log, batch):
+        is_open = earlier.is_transactional and not earlier.is_control
         if model.image is not None and model.forgets_producers and not is_open:
-            silent_ms = later.max_timestamp_ms - each.max_timestamp_ms
+            silent_ms = later.max_timestamp_ms - earlier.max_timestamp_ms
             if silent_ms >= model.image.broker_config().producer_id_expiration_ms:
                 return
-        yield each
-        later = each
+        yield earlier
+        later = earlier
 
 
-def _written(replica: Replica) -> Batch | None:
+def _appended_producer_batch(replica: Replica) -> Batch | None:
     """Return the batch that a leader has just appended, if the batch has a producer id."""
     if replica.epoch < 0 or replica.expected.internal:
         return None
@@ -122,11 +125,12 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
 
     So no batch is in the log twice.
     """
-    batch = _written(replica)
+    batch = _appended_producer_batch(replica)
     if batch is None or batch.is_control or batch.base_sequence < 0:
         return None
     before = next(
-        (each for each in earlier_batches(replica.log, batch) if not each.is_control), None
+        (earlier for earlier in earlier_batches(replica.log, batch) if not earlier.is_control),
+        None,
     )
     if before is None or batch.producer_epoch < before.producer_epoch:
         return None  # earlier batches may be deleted (KIP-360); P3 checks older epochs
@@ -145,7 +149,7 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
 @check("P3", "appended")
 def _producer_epochs_never_fall(replica: Replica) -> str | None:
     """No older epoch of a producer id follows a newer one, in data batches or markers."""
-    batch = _written(replica)
+    batch = _appended_producer_batch(replica)
     before = None if batch is None else next(unexpired_batches(replica, batch), None)
     if batch is None or before is None or batch.producer_epoch >= before.producer_epoch:
         return None
@@ -158,11 +162,11 @@ def _producer_epochs_never_fall(replica: Replica) -> str | None:
 
 @check("P4", "led")
 @check("P4", "truncated")
-def _producers_are_those_of_the_log(replica: Replica) -> str | None:
+def _producer_state_matches_log(replica: Replica) -> str | None:
     """The producer state of a new leader, or of a truncated replica, matches its log."""
     if replica.expected.internal or replica.model.forgets_producers:
         return None
-    return _wrong_producers(replica.broker, replica.log, replica.expected)
+    return _check_producer_state(replica.broker, replica.log, replica.expected)
 
 
 @check("P4", "opened")
@@ -170,10 +174,10 @@ def _producers_are_recovered(opened: OpenEvent) -> str | None:
     """The producer state of a recovered log matches its batches."""
     if opened.expected.internal:
         return None
-    return _wrong_producers(opened.broker, opened.log, opened.expected)
+    return _check_producer_state(opened.broker, opened.log, opened.expected)
 
 
-def _wrong_producers(
+def _check_producer_state(
     broker: BrokerId, log: PartitionLog, expected: PartitionModel
 ) -> str | None:
     """Return how a log's producer state differs from its batches, or None.
@@ -184,7 +188,7 @@ def _wrong_producers(
     if expected.given_up:
         return None
     start = max(log.log_start_offset, log.gaps_below)
-    in_log = _folded(log.batches())
+    in_log = _rebuild_producer_states(log.batches())
     known = log.producers.entries
     for producer_id, entry in known.items():
         logged = in_log.get(producer_id, _Producer())
@@ -201,13 +205,15 @@ def _wrong_producers(
         if is_first_transaction and have.opened is not None and have.opened < start:
             logged.opened = have.opened  # retention has deleted the start of the transaction
         marked = logged.coordinator_epoch in (-1, have.coordinator_epoch)
-        if have.since(start) != logged.since(start) or not marked:
+        if have.state_since(start) != logged.state_since(start) or not marked:
             return (
                 f"broker {broker} has the state {have} for producer {producer_id} in "
                 f"{log.partition}, but the log has {logged}"
             )
     missing = [
-        key for key, each in in_log.items() if key not in known and each.last_offset >= start
+        key
+        for key, producer in in_log.items()
+        if key not in known and producer.last_offset >= start
     ]
     if missing:
         return f"broker {broker} has no state for the producers {missing} of {log.partition}"
@@ -219,7 +225,7 @@ def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
     """The offset in a produce response holds the producer's batch, or the first copy of it."""
     if answer.response is None:
         return None
-    for partition, base_offset, data in acknowledged(answer):
+    for partition, base_offset, data in acknowledged_batches(answer):
         if len(data) < HEADER_BYTES:
             continue
         sent = Batch(data)
@@ -231,22 +237,26 @@ def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
             continue
         if base_offset < log.log_start_offset:
             continue
-        found = log.read(base_offset, 1, log.log_end_offset, at_least_one=True).batches
-        if not found or found[0].base_offset != base_offset or _name(found[0]) != _name(sent):
+        stored = log.read(base_offset, 1, log.log_end_offset, at_least_one=True).batches
+        if (
+            not stored
+            or stored[0].base_offset != base_offset
+            or _batch_identity(stored[0]) != _batch_identity(sent)
+        ):
             return (
                 f"{expected.name}: sequence number {sent.base_sequence} of producer "
                 f"{sent.producer_id} was acknowledged at offset {base_offset}, where the log "
-                f"has {found}"
+                f"has {stored}"
             )
     return None
 
 
-def _name(batch: Batch) -> tuple[int, int, int, int]:
+def _batch_identity(batch: Batch) -> tuple[int, int, int, int]:
     return batch.producer_id, batch.producer_epoch, batch.base_sequence, batch.record_count
 
 
 @check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
-def _identities_are_given_once(answer: Answer) -> str | None:
+def _producer_id_and_epoch_are_unique(answer: Answer) -> str | None:
     """No two producers get the same id and epoch, except after a permitted loss."""
     if answer.response["error_code"]:
         return None

@@ -71,7 +71,9 @@ def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
         return None
     watermark = replica.log.high_watermark
     voters = living.quorum.machine.voter_set
-    holders = [voter.voter_id for voter in voters if _held(replica, voter) >= watermark]
+    holders = [
+        voter.voter_id for voter in voters if _durable_end_of_voter(replica, voter) >= watermark
+    ]
     if len(holders) < majority_count(voters.ids):
         return (
             f"node {replica.broker} commits metadata below {watermark}, but only {holders} "
@@ -86,7 +88,7 @@ def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
     return None
 
 
-def _held(replica: Replica, voter: Voter) -> Offset:
+def _durable_end_of_voter(replica: Replica, voter: Voter) -> Offset:
     """Return the end of a voter's durable metadata; for a replaced disk, its last end."""
     replaced = replica.model.replaced.get(voter.directory_id)
     if replaced is not None:
@@ -98,7 +100,7 @@ def _held(replica: Replica, voter: Voter) -> Offset:
 @check("K7", "answered", ApiKey.VOTE)
 def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
     """A node votes once in an epoch, and stores the vote on its disk before it responds."""
-    granted = _granted(answer)
+    granted = _granted_vote_request(answer)
     machine = answer.broker.quorum.machine
     known = answer.model.quorum_epochs
     known[machine.node_id] = max(known.get(machine.node_id, 0), machine.epoch)
@@ -121,7 +123,7 @@ def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
 @check("K8", "answered", ApiKey.VOTE)
 def _votes_go_to_complete_logs(answer: Answer) -> str | None:
     """A candidate gets a vote only if its log is not behind the voter's."""
-    granted = _granted(answer)
+    granted = _granted_vote_request(answer)
     if granted is None:
         return None
     machine = answer.broker.quorum.machine
@@ -141,7 +143,7 @@ def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
 
     No node stores a pre-vote.
     """
-    granted = _granted(answer)
+    granted = _granted_vote_request(answer)
     if granted is None or not granted.pre_vote:
         return None
     machine = answer.broker.quorum.machine
@@ -194,8 +196,8 @@ def _voters_change_one_at_a_time(replica: Replica) -> str | None:
 
 def _new_voters(replica: Replica) -> Iterator[tuple[Offset, VoterSet]]:
     for entry in replica.entries:
-        found = replica.log.read(entry.base_offset, 1, entry.next_offset, at_least_one=True)
-        for batch in found.batches:
+        result = replica.log.read(entry.base_offset, 1, entry.next_offset, at_least_one=True)
+        for batch in result.batches:
             yield from voter_sets(batch)
 
 
@@ -300,7 +302,7 @@ def _leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
 
 
 @check("K16", "answered")
-def _leaders_have_a_vote(answer: Answer) -> str | None:
+def _leader_is_a_voter(answer: Answer) -> str | None:
     """The leader is a voter, unless its own removal is not committed yet (KIP-853)."""
     machine = answer.broker.quorum.machine
     if machine.leadership is None or machine.is_voter:
@@ -315,7 +317,7 @@ def _leaders_have_a_vote(answer: Answer) -> str | None:
 
 
 @check("K9", "started")
-def _epochs_outlast_processes(started: StartEvent) -> str | None:
+def _epochs_survive_restarts(started: StartEvent) -> str | None:
     """A node does not restart in a lower epoch than it has reported."""
     machine = started.broker.quorum.machine
     known = started.model.quorum_epochs.get(machine.node_id, 0)
@@ -349,7 +351,7 @@ def _applied_is_committed(applied: ApplyEvent) -> str | None:
     return None
 
 
-def _granted(answer: Answer) -> Any:
+def _granted_vote_request(answer: Answer) -> Any:
     """Return the partition of a granted Vote request; None for any other request."""
     if not answer.response.get("topics"):
         return None

@@ -40,14 +40,16 @@ class ScannedTransactions:
 
     def abort_after(self, producer_id: ProducerId, offset: Offset) -> Offset | None:
         """Return the offset of a producer's next marker if that aborts; otherwise None."""
-        later = (each for each in self.markers if each[0] == producer_id and each[1] > offset)
+        later = (
+            entry for entry in self.markers if entry[0] == producer_id and entry[1] > offset
+        )
         _, marker, is_committed = next(later, (0, 0, True))
         return None if is_committed else marker
 
 
 def scan_transactions(log: PartitionLog) -> ScannedTransactions:
     """Read the transactions of a log."""
-    found = ScannedTransactions(log.high_watermark)
+    transactions = ScannedTransactions(log.high_watermark)
     started: dict[ProducerId, Offset] = {}
     for batch in log.batches():
         if batch.producer_id < 0 or not batch.is_transactional:
@@ -58,24 +60,30 @@ def scan_transactions(log: PartitionLog) -> ScannedTransactions:
         marker = decode_marker(batch)
         first = started.pop(batch.producer_id, None)
         if marker is not None:
-            found.markers.append((batch.producer_id, batch.base_offset, marker.committed))
+            transactions.markers.append(
+                (batch.producer_id, batch.base_offset, marker.committed)
+            )
         if marker is None or first is None:
             continue
         if batch.base_offset >= log.high_watermark:
-            found.stable = min(found.stable, first)
+            transactions.stable = min(transactions.stable, first)
         if not marker.committed:
-            found.aborted.append((batch.producer_id, first, batch.base_offset))
-    found.stable = min([found.stable, *started.values()])
-    return found
+            transactions.aborted.append((batch.producer_id, first, batch.base_offset))
+    transactions.stable = min([transactions.stable, *started.values()])
+    return transactions
 
 
-def _results(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
+def _read_committed_results(
+    answer: Answer,
+) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
     """Yield each partition that has producers, with its part of a read_committed response."""
     request = answer.request
     if request.isolation_level != READ_COMMITTED or request.replica_id != CONSUMER:
         return
-    for place, result in answer.results():
-        partition = None if result.error_code else answer.broker.replicas.partition(place)
+    for topic_partition, result in answer.results():
+        partition = (
+            None if result.error_code else answer.broker.replicas.partition(topic_partition)
+        )
         if partition is None or not partition.log.producers.entries:
             continue
         # A broker may still know the markers that a user has given up.
@@ -84,12 +92,12 @@ def _results(answer: Answer) -> Iterator[tuple[Partition, FetchPartitionResponse
 
 
 @check("T6", "answered", ApiKey.FETCH)
-def _only_what_is_decided_is_read(answer: Answer) -> str | None:
+def _reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
     """A read_committed consumer reads only below the last stable offset.
 
     That is the first offset of a transaction that is open, or whose marker is not committed.
     """
-    for partition, result in _results(answer):
+    for partition, result in _read_committed_results(answer):
         stable = scan_transactions(partition.log).stable
         # The high watermark may have moved since the read, but that only raises `stable`.
         if result.last_stable_offset > stable:
@@ -101,7 +109,7 @@ def _only_what_is_decided_is_read(answer: Answer) -> str | None:
                 stable,
                 answer.broker.node_id,
             )
-        end = _end(result)
+        end = _fetched_end_offset(result)
         if end is not None and end > stable:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} sends records up to "
@@ -116,24 +124,32 @@ def _only_what_is_decided_is_read(answer: Answer) -> str | None:
 @check("T7", "answered", ApiKey.FETCH)
 def _aborted_transactions_are_listed(answer: Answer) -> str | None:
     """A response lists all aborted transactions of its records, and none that did not abort."""
-    for partition, result in _results(answer):
-        end = _end(result)
+    for partition, result in _read_committed_results(answer):
+        end = _fetched_end_offset(result)
         if end is None:
             continue
-        start = _batches(result)[0].base_offset
-        found = scan_transactions(partition.log)
+        start = _fetched_batches(result)[0].base_offset
+        transactions = scan_transactions(partition.log)
         listed = result.aborted_transactions or []
         # Compaction or retention may have removed the first batches of a listed transaction, or all.
         whole_from = max(partition.log.gaps_below, partition.log.segments[0].base_offset)
-        thinned = {each: found.abort_after(*each) for each in listed if each[1] < whole_from}
+        thinned = {
+            aborted: transactions.abort_after(*aborted)
+            for aborted in listed
+            if aborted[1] < whole_from
+        }
         missing = [
             (producer_id, first)
-            for producer_id, first, marker in found.aborted
+            for producer_id, first, marker in transactions.aborted
             if first < end and marker >= start and (producer_id, first) not in listed
-            if not any(at == marker and each[1] < first for each, at in thinned.items())
+            if not any(at == marker and aborted[1] < first for aborted, at in thinned.items())
         ]
-        known = [each[:2] for each in found.aborted]
-        invented = [each for each in listed if each not in known and thinned.get(each) is None]
+        known = [aborted[:2] for aborted in transactions.aborted]
+        invented = [
+            aborted
+            for aborted in listed
+            if aborted not in known and thinned.get(aborted) is None
+        ]
         if missing or invented:
             return Problem(
                 f"{partition.log.partition}: broker {answer.broker.node_id} sends {start} to "
@@ -146,10 +162,10 @@ def _aborted_transactions_are_listed(answer: Answer) -> str | None:
     return None
 
 
-def _batches(result: FetchPartitionResponse) -> Sequence[Batch]:
+def _fetched_batches(result: FetchPartitionResponse) -> Sequence[Batch]:
     return result.batches  # type: ignore[return-value]  # the log's own Batch objects
 
 
-def _end(result: FetchPartitionResponse) -> Offset | None:
+def _fetched_end_offset(result: FetchPartitionResponse) -> Offset | None:
     """Return the exclusive end of the records in a response; None if it has no records."""
-    return _batches(result)[-1].next_offset if result.batches else None
+    return _fetched_batches(result)[-1].next_offset if result.batches else None

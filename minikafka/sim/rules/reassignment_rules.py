@@ -18,7 +18,7 @@ _Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, Partiti
 """The name of a partition, its old and its new state, and its model."""
 
 
-def _steps(applied: ApplyEvent) -> Iterator[_Step]:
+def _partition_changes(applied: ApplyEvent) -> Iterator[_Step]:
     before = applied.before
     model = applied.model
     if before is None:
@@ -34,7 +34,7 @@ def _steps(applied: ApplyEvent) -> Iterator[_Step]:
             yield name, old, new, model.find(topic.topic_id, name.partition)
 
 
-def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
+def _lacks_committed_records(expected: PartitionModel | None, broker: BrokerId) -> bool:
     """Return True if a replica lacks a committed record that its disk has not lost."""
     last = None if expected is None else expected.committed_below(expected.true_watermark)
     if expected is None or last is None or expected.disk_lost(broker, last):
@@ -44,14 +44,14 @@ def _lacks(expected: PartitionModel | None, broker: BrokerId) -> bool:
 
 
 @check("C9", "applied")
-def _moves_end_complete(applied: ApplyEvent) -> str | None:
+def _reassignments_keep_committed_records(applied: ApplyEvent) -> str | None:
     """A reassignment ends with the awaited replicas in sync, and keeps every committed record."""
-    for name, old, new, expected in _steps(applied):
-        gone = [each for each in old.replicas if each not in new.replicas]
-        rest = tuple(each for each in old.replicas if each not in old.adding)
+    for name, old, new, expected in _partition_changes(applied):
+        gone = [replica for replica in old.replicas if replica not in new.replicas]
+        rest = tuple(replica for replica in old.replicas if replica not in old.adding)
         if not gone or new.replicas == rest:
             continue  # no replica is removed, or the reassignment is cancelled
-        targets = [each for each in new.replicas if each not in new.adding]
+        targets = [replica for replica in new.replicas if replica not in new.adding]
         is_smaller = len(targets) < len(rest)
         awaited = [replica for replica in targets if is_smaller or replica not in rest]
         if not all(replica in new.isr for replica in awaited):
@@ -59,7 +59,7 @@ def _moves_end_complete(applied: ApplyEvent) -> str | None:
                 f"{name}: the replicas {gone} are removed, with replicas {new.replicas} and ISR "
                 f"{new.isr} left"
             )
-        if all(_lacks(expected, each) for each in new.isr):
+        if all(_lacks_committed_records(expected, replica) for replica in new.isr):
             return (
                 f"{name}: the replicas {gone} are removed, and none of the ISR {new.isr} has "
                 "all committed records"
@@ -68,11 +68,15 @@ def _moves_end_complete(applied: ApplyEvent) -> str | None:
 
 
 @check("R9", "applied")
-def _members_hold_the_committed(applied: ApplyEvent) -> str | None:
+def _new_isr_members_have_committed_records(applied: ApplyEvent) -> str | None:
     """A new member of the ISR has every committed record, unless its disk has lost it since."""
-    for name, old, new, expected in _steps(applied):
+    for name, old, new, expected in _partition_changes(applied):
         for member in new.isr:
-            if member not in old.isr and not new.recovering and _lacks(expected, member):
+            if (
+                member not in old.isr
+                and not new.recovering
+                and _lacks_committed_records(expected, member)
+            ):
                 return (
                     f"broker {member} joins the ISR of {name} in partition epoch "
                     f"{new.partition_epoch} without all committed records"

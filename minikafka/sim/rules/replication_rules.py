@@ -23,13 +23,13 @@ from minikafka.sim.rules.subjects import Problem
 ALL = -1
 
 
-def _lacking(expected: PartitionModel, broker: BrokerId, entry: Entry) -> bool:
+def _lacks_entry(expected: PartitionModel, broker: BrokerId, entry: Entry) -> bool:
     """Return True if a replica lacks an entry that its disk has not lost."""
     chain = expected.chains.get(broker)
     return not expected.disk_lost(broker, entry) and (chain is None or not chain.holds(entry))
 
 
-def _is_present(model: ClusterModel, broker: BrokerId, broker_epoch: int) -> bool:
+def _is_current_broker_epoch(model: ClusterModel, broker: BrokerId, broker_epoch: int) -> bool:
     """Return True if a broker epoch belongs to the broker's latest process.
 
     The fetch offsets of that process reflect the losses of its disk.
@@ -49,7 +49,7 @@ def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
     reached = replica.chain.between(replica.before, log.high_watermark)
     if state is None or not reached:
         return None
-    return _candidate_without(expected, state, reached[-1])
+    return _check_isr_and_elr_have_entry(expected, state, reached[-1])
 
 
 @check("R4", "applied")
@@ -68,19 +68,19 @@ def _candidates_hold_what_is_committed(applied: ApplyEvent) -> str | None:
             # permitted loss.
             continue
         last = expected.committed_below(expected.true_watermark)
-        wrong = None if last is None else _candidate_without(expected, state, last)
+        wrong = None if last is None else _check_isr_and_elr_have_entry(expected, state, last)
         if wrong is not None:
             return wrong
     return None
 
 
-def _candidate_without(
+def _check_isr_and_elr_have_entry(
     expected: PartitionModel, state: PartitionImage, entry: Entry
 ) -> str | None:
     for member in (*state.isr, *state.elr):
-        if _lacking(expected, member, entry):
+        if _lacks_entry(expected, member, entry):
             chain = expected.chains.get(member)
-            first = -1 if chain is None else expected.first_lacking(chain)
+            first = -1 if chain is None else expected.first_missing_offset(chain)
             return Problem(
                 f"broker {member} may be elected for {expected.name} (ISR {state.isr}, ELR "
                 f"{state.elr}), but lacks committed records below {entry.next_offset}",
@@ -91,7 +91,9 @@ def _candidate_without(
     return None
 
 
-def _current(replica: Replica) -> tuple[PartitionLeader, PartitionImage] | None:
+def _current_leader_and_state(
+    replica: Replica,
+) -> tuple[PartitionLeader, PartitionImage] | None:
     """Return the leader and the committed partition state; None if their epochs differ."""
     partition = replica.partition
     log = replica.log
@@ -105,11 +107,11 @@ def _current(replica: Replica) -> tuple[PartitionLeader, PartitionImage] | None:
 @check("R5", "watermark")
 def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
     """When the high watermark moves, the maximal ISR contains every electable replica."""
-    found = _current(replica)
-    if found is None:
+    current = _current_leader_and_state(replica)
+    if current is None:
         return None
-    leader, state = found
-    return _uncovered(replica.expected, leader, state)
+    leader, state = current
+    return _check_maximal_isr_covers_candidates(replica.expected, leader, state)
 
 
 @check("R5", "applied")
@@ -129,13 +131,13 @@ def _maximal_isr_covers_new_candidates(applied: ApplyEvent) -> str | None:
         if partition is None or leader is None or expected is None:
             continue
         if partition.topic_id == topic.topic_id and leader.leader_epoch == state.leader_epoch:
-            wrong = _uncovered(expected, leader, state)
+            wrong = _check_maximal_isr_covers_candidates(expected, leader, state)
             if wrong is not None:
                 return wrong
     return None
 
 
-def _uncovered(
+def _check_maximal_isr_covers_candidates(
     expected: PartitionModel, leader: PartitionLeader, state: PartitionImage
 ) -> str | None:
     counted = leader.maximal_isr
@@ -180,7 +182,7 @@ def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
             continue  # the leader has not applied the deletion or the reassignment yet
         if state is not None and state.leader_epoch > leader.leader_epoch:
             continue  # the leader is deposed; the member may follow the next leader already
-        if _lacking(expected, member, reached[-1]) or _lacks_after_its_loss(
+        if _lacks_entry(expected, member, reached[-1]) or _lacks_entry_despite_fetching(
             replica, leader, member, reached[-1]
         ):
             return Problem(
@@ -191,10 +193,10 @@ def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
                 reached[-1].base_offset,
                 replica.broker,
             )
-    return _counted_by_another_registration(replica, leader)
+    return _check_follower_broker_epochs(replica, leader)
 
 
-def _lacks_after_its_loss(
+def _lacks_entry_despite_fetching(
     replica: Replica, leader: PartitionLeader, member: BrokerId, entry: Entry
 ) -> bool:
     """Return True if a member lacks an entry although its latest process has fetched."""
@@ -203,12 +205,12 @@ def _lacks_after_its_loss(
     return (
         progress is not None
         and chain is not None
-        and _is_present(replica.model, member, progress.broker_epoch)
+        and _is_current_broker_epoch(replica.model, member, progress.broker_epoch)
         and not chain.holds(entry)
     )
 
 
-def _counted_by_another_registration(replica: Replica, leader: PartitionLeader) -> str | None:
+def _check_follower_broker_epochs(replica: Replica, leader: PartitionLeader) -> str | None:
     """A member's position comes from its registered process, or from a newer one."""
     partition = replica.partition
     living = replica.model.brokers.get(replica.broker)
@@ -259,9 +261,9 @@ def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
         if state is not None and state.leader_epoch > leader.leader_epoch:
             continue  # the leader is deposed; the member may follow the next leader already
         chain = expected.chains.get(member)
-        returned = chain is not None and _is_present(event.model, member, epoch)
+        returned = chain is not None and _is_current_broker_epoch(event.model, member, epoch)
         if last and (
-            _lacking(expected, member, last[-1])
+            _lacks_entry(expected, member, last[-1])
             or (returned and chain is not None and not chain.holds(last[-1]))
         ):
             return (
@@ -319,21 +321,23 @@ def _isr_is_what_was_recorded(event: IsrConsidered) -> str | None:
     """A leader's ISR changes only with a record of the controller."""
     living = event.model.brokers[event.broker]
     leader = event.leader
-    return _unrecorded(event.expected, living.image.partition(leader.log.partition), leader)
+    return _check_isr_matches_metadata(
+        event.expected, living.image.partition(leader.log.partition), leader
+    )
 
 
 @check("R10", "watermark")
-def _isr_that_counts_was_recorded(replica: Replica) -> str | None:
+def _watermark_uses_committed_isr(replica: Replica) -> str | None:
     """The ISR that moves the high watermark is the one that the controller has recorded."""
     partition = replica.partition
     living = replica.model.brokers.get(replica.broker)
     if partition is None or partition.leader is None or living is None or partition.internal:
         return None
     state = living.image.partition(partition.topic_partition)
-    return _unrecorded(replica.expected, state, partition.leader)
+    return _check_isr_matches_metadata(replica.expected, state, partition.leader)
 
 
-def _unrecorded(
+def _check_isr_matches_metadata(
     expected: PartitionModel, state: PartitionImage | None, leader: PartitionLeader
 ) -> str | None:
     if state is None or state.partition_epoch != leader.partition_epoch:
@@ -361,14 +365,14 @@ def _nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
 
 
 @check("R17", "appended")
-def _followers_take_over_their_leaders_log(replica: Replica) -> str | None:
+def _followers_append_only_leader_batches(replica: Replica) -> str | None:
     """A follower appends only batches that its leader has, in that leader epoch."""
     partition = replica.partition
     expected = replica.expected
     follower = None if partition is None else partition.follower
     if follower is None or expected.internal or not replica.entries:
         return None
-    if not _leads_in(replica.model, replica, follower.leader_id, follower.leader_epoch):
+    if not _leads_in_epoch(replica.model, replica, follower.leader_id, follower.leader_epoch):
         return None
     last = replica.entries[-1]
     own = expected.chains[follower.leader_id]
@@ -381,8 +385,10 @@ def _followers_take_over_their_leaders_log(replica: Replica) -> str | None:
     )
 
 
-def _leads_in(model: ClusterModel, replica: Replica, broker: BrokerId, epoch: int) -> bool:
-    partition = model.hosted(broker, replica.log)
+def _leads_in_epoch(
+    model: ClusterModel, replica: Replica, broker: BrokerId, epoch: int
+) -> bool:
+    partition = model.hosted_partition(broker, replica.log)
     leader = None if partition is None else partition.leader
     chain = replica.expected.chains.get(broker)
     return (

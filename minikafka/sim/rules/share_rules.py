@@ -48,26 +48,26 @@ class _Given(NamedTuple):
     deadline_ms: int
 
 
-def _given(answer: Answer) -> Iterator[_Given]:
+def _acquired_records(answer: Answer) -> Iterator[_Given]:
     """Yield the records that the latest leader delivers; none after a permitted loss."""
     request = answer.request
     if answer.api_key != ApiKey.SHARE_FETCH or answer.model.may_have_lost_group(
         request.group_id
     ):
         return
-    session = _session(answer, request.member_id)
+    session = _find_session(answer, request.member_id)
     if session is None or session.epoch != next_epoch(request.share_session_epoch):
         return  # the response goes to a closed connection
     for topic in answer.response.get("responses", ()):
-        for each in topic["partitions"]:
-            if not each["acquired_records"]:
+        for partition in topic["partitions"]:
+            if not partition["acquired_records"]:
                 continue
-            key = ShareKey(request.group_id, topic["topic_id"], each["partition_index"])
-            live = _latest(answer, key)
+            key = ShareKey(request.group_id, topic["topic_id"], partition["partition_index"])
+            live = _current_share_partition(answer, key)
             if live is None or live.share is None:
                 continue
-            share = answer.model.shares.of(key)
-            for batch in each["acquired_records"]:
+            share = answer.model.shares.for_key(key)
+            for batch in partition["acquired_records"]:
                 for offset in range(batch["first_offset"], batch["last_offset"] + 1):
                     holder = live.share.lock_holder(offset)
                     if holder is not None and holder[0] == request.member_id:
@@ -75,7 +75,7 @@ def _given(answer: Answer) -> Iterator[_Given]:
                         yield _Given(key, share, live, offset, count, holder[1])
 
 
-def _latest(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
+def _current_share_partition(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
     """Return the broker's share-partition; None if deposed, or after a permitted loss."""
     model = answer.model
     partition = model.find(key.topic_id, key.partition)
@@ -86,7 +86,7 @@ def _latest(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
     return live if live.leader_epoch >= state.leader_epoch else None
 
 
-def _session(answer: Answer, member_id: str) -> ShareSession | None:
+def _find_session(answer: Answer, member_id: str) -> ShareSession | None:
     key = SessionKey(answer.request.group_id, member_id)
     try:
         return answer.broker.shares.sessions.find(key, FINAL_EPOCH)
@@ -94,11 +94,11 @@ def _session(answer: Answer, member_id: str) -> ShareSession | None:
         return None
 
 
-def _finding(answer: Answer, text: str, key: ShareKey, offset: Offset) -> Problem:
+def _problem_for_record(answer: Answer, text: str, key: ShareKey, offset: Offset) -> Problem:
     """Return a problem whose subject is one record of a share group."""
     topic = answer.broker.image.topic_names.get(key.topic_id)
-    place = None if topic is None else TopicPartition(topic, key.partition)
-    return Problem(text, place, offset, answer.broker.node_id, answer.request.group_id)
+    partition = None if topic is None else TopicPartition(topic, key.partition)
+    return Problem(text, partition, offset, answer.broker.node_id, answer.request.group_id)
 
 
 # --- delivering ----------------------------------------------------------------------------
@@ -110,13 +110,13 @@ def _done_records_are_not_delivered(answer: Answer) -> str | None:
 
     The rule applies once the acknowledgement is committed, even if the member got no response.
     """
-    for each in _given(answer):
-        why = each.share.told.get(each.offset)
-        if why is None and each.share.is_done(each.offset):
+    for record in _acquired_records(answer):
+        why = record.share.told.get(record.offset)
+        if why is None and record.share.is_done(record.offset):
             why = "is committed as done"
         if why is not None:
-            text = f"{each.key}: {answer.request.member_id} is given {each.offset}, which {why}"
-            return _finding(answer, text, each.key, each.offset)
+            text = f"{record.key}: {answer.request.member_id} is given {record.offset}, which {why}"
+            return _problem_for_record(answer, text, record.key, record.offset)
     return None
 
 
@@ -126,24 +126,24 @@ def _records_have_one_holder(answer: Answer) -> str | None:
     if answer.request.group_id not in answer.model.shares.outspoken:
         return None
     now_ms = answer.broker.clock.monotonic_ms()
-    for each in _given(answer):
-        known = each.share.holds.get(each.offset)
+    for record in _acquired_records(answer):
+        known = record.share.holds.get(record.offset)
         if (
             known is not None
-            and known.live is each.live
+            and known.live is record.live
             and known.session is not None
-            and known.session is _session(answer, known.member_id)
+            and known.session is _find_session(answer, known.member_id)
             and now_ms < known.deadline_ms
         ):
             text = (
-                f"{each.key}: {answer.request.member_id} receives offset {each.offset}, which "
+                f"{record.key}: {answer.request.member_id} receives offset {record.offset}, which "
                 f"{known.member_id} has locked for {known.deadline_ms - now_ms} ms more"
             )
-            return _finding(answer, text, each.key, each.offset)
+            return _problem_for_record(answer, text, record.key, record.offset)
         member_id = answer.request.member_id
-        session = _session(answer, member_id)
-        hold = Lease(member_id, each.live, session, each.deadline_ms)
-        each.share.holds[each.offset] = hold
+        session = _find_session(answer, member_id)
+        hold = Lease(member_id, record.live, session, record.deadline_ms)
+        record.share.holds[record.offset] = hold
     return None
 
 
@@ -158,9 +158,13 @@ def _renewed_locks_last(answer: Answer) -> None:
     now_ms = answer.broker.clock.monotonic_ms()
     lock_ms = answer.response["acquisition_lock_timeout"]
     for key, offset, kind in share_acknowledgements(answer):
-        holds = answer.model.shares.of(key).holds
+        holds = answer.model.shares.for_key(key).holds
         known = holds.get(offset)
-        if kind == RENEW and known is not None and known.live is _latest(answer, key):
+        if (
+            kind == RENEW
+            and known is not None
+            and known.live is _current_share_partition(answer, key)
+        ):
             holds[offset] = known._replace(deadline_ms=now_ms + lock_ms)
 
 
@@ -184,7 +188,7 @@ def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
                     f"{key}: {request.member_id} has ended its session but still holds offset "
                     f"{offset}"
                 )
-                return _finding(answer, text, key, offset)
+                return _problem_for_record(answer, text, key, offset)
     return None
 
 
@@ -197,14 +201,14 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
         answer.broker.config.get_int("group.share.delivery.count.limit"),
         int(own.get("share.delivery.count.limit", 0)),
     )
-    for each in _given(answer):
-        written = each.share.count(each.offset)
-        if not written < each.deliveries <= limit:
+    for record in _acquired_records(answer):
+        written = record.share.count(record.offset)
+        if not written < record.deliveries <= limit:
             text = (
-                f"{each.key}: delivery {each.deliveries} of offset {each.offset}, but {written} "
+                f"{record.key}: delivery {record.deliveries} of offset {record.offset}, but {written} "
                 f"deliveries are committed and the limit is {limit}"
             )
-            return _finding(answer, text, each.key, each.offset)
+            return _problem_for_record(answer, text, record.key, record.offset)
     return None
 
 
@@ -218,18 +222,22 @@ def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
         return None
     member_id = answer.request.member_id
     for key, offset, kind in share_acknowledgements(answer):
-        share = answer.model.shares.of(key)
+        share = answer.model.shares.for_key(key)
         live, holder, count = share.deliveries.get(offset, (None, "", 0))
-        is_last = kind == _RELEASE and holder == member_id and live is _latest(answer, key)
+        is_last = (
+            kind == _RELEASE
+            and holder == member_id
+            and live is _current_share_partition(answer, key)
+        )
         if is_last and share.count(offset) < count and not share.is_done(offset):
             text = f"{key}: offset {offset} is released without its {count} deliveries"
-            return _finding(answer, text, key, offset)
-    for given in _given(answer):
+            return _problem_for_record(answer, text, key, offset)
+    for given in _acquired_records(answer):
         live, _, count = given.share.deliveries.get(given.offset, (None, "", 0))
         given.share.deliveries[given.offset] = given.live, member_id, given.deliveries
         if live is given.live and given.deliveries <= count:
             text = f"{given.key}: delivery {given.deliveries} of {given.offset} follows {count}"
-            return _finding(answer, text, given.key, given.offset)
+            return _problem_for_record(answer, text, given.key, given.offset)
     return None
 
 
@@ -245,13 +253,13 @@ def _acknowledgements_are_committed(answer: Answer) -> str | None:
         partition = answer.model.find(key.topic_id, key.partition)
         if partition is None or partition.may_have_lost or kind not in ENDING_TYPES:
             continue
-        share = answer.model.shares.of(key)
+        share = answer.model.shares.for_key(key)
         if not share.is_done(offset):
             text = (
                 f"{key}: the acknowledgement of offset {offset} by {answer.request.member_id} "
                 f"was confirmed, but the committed state is {share.states.get(offset)}"
             )
-            return _finding(answer, text, key, offset)
+            return _problem_for_record(answer, text, key, offset)
         share.told.setdefault(offset, f"{answer.request.member_id} has accepted or rejected")
     return None
 
@@ -262,27 +270,29 @@ def share_acknowledgements(answer: Answer) -> Iterator[tuple[ShareKey, Offset, i
     response = answer.response
     if response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
         return
-    codes = _codes(answer.api_key, response)
+    codes = _acknowledge_error_codes(answer.api_key, response)
     for topic in request.topics:
         topic_id = topic.topic_id or ZERO_ID
-        for each in topic.partitions:
-            if codes.get((topic_id, each.partition_index)) != ErrorCode.NONE:
+        for partition in topic.partitions:
+            if codes.get((topic_id, partition.partition_index)) != ErrorCode.NONE:
                 continue
-            key = ShareKey(request.group_id, topic_id, each.partition_index)
-            for batch in each.acknowledgement_batches:
+            key = ShareKey(request.group_id, topic_id, partition.partition_index)
+            for batch in partition.acknowledgement_batches:
                 for at in range(batch.first_offset, batch.last_offset + 1):
                     types = batch.acknowledge_types
                     kind = types[at - batch.first_offset if len(types) > 1 else 0]
                     yield key, at, kind
 
 
-def _codes(api_key: int, response: Mapping[str, Any]) -> dict[tuple[Any, int], int]:
+def _acknowledge_error_codes(
+    api_key: int, response: Mapping[str, Any]
+) -> dict[tuple[Any, int], int]:
     fetches = api_key == ApiKey.SHARE_FETCH
     name = "acknowledge_error_code" if fetches else "error_code"
     return {
-        (topic["topic_id"], each["partition_index"]): each[name]
+        (topic["topic_id"], partition["partition_index"]): partition[name]
         for topic in response["responses"]
-        for each in topic["partitions"]
+        for partition in topic["partitions"]
     }
 
 

@@ -63,9 +63,9 @@ def subject_of(event: Any) -> Subject:
     if log is None and hasattr(event, "leader"):
         log = event.leader.log
     if log is not None:
-        return Subject(log.partition, _offset(event), broker)
+        return Subject(log.partition, _first_affected_offset(event), broker)
     if hasattr(event, "record"):
-        return Subject(_recorded(event), broker=broker)
+        return Subject(_partition_of_metadata_record(event), broker=broker)
     asker = getattr(event, "command", None) or getattr(event, "request", None)
     if hasattr(event, "offsets"):
         asker = asker or event.offsets.command
@@ -77,7 +77,7 @@ def subject_of(event: Any) -> Subject:
     )
 
 
-def _offset(event: Any) -> Offset:
+def _first_affected_offset(event: Any) -> Offset:
     """Return the offset of the first record that was added, removed or lost, or -1."""
     entries = getattr(event, "entries", ())
     if entries:
@@ -88,7 +88,7 @@ def _offset(event: Any) -> Offset:
     return -1
 
 
-def _recorded(event: Any) -> TopicPartition | None:
+def _partition_of_metadata_record(event: Any) -> TopicPartition | None:
     """Return the partition that a metadata record changes, or None."""
     index = getattr(event.record, "partition", None)
     if not isinstance(index, int):

@@ -34,7 +34,7 @@ _FOLLOWS = {
 
 
 @check("T1", "transacted")
-def _states_follow_each_other(step: TransactionEvent) -> str | None:
+def _state_transitions_are_valid(step: TransactionEvent) -> str | None:
     """The committed states of a transactional id follow the valid transitions."""
     before = step.before
     after = step.after
@@ -87,7 +87,7 @@ def _epochs_never_fall(step: TransactionEvent) -> str | None:
 
 
 @check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
-def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
+def _init_producer_id_waits_for_transaction_end(answer: Answer) -> str | None:
     """InitProducerId returns only an epoch that is committed with no transaction open."""
     request = answer.request
     response = answer.response
@@ -105,13 +105,13 @@ def _producers_begin_when_all_has_ended(answer: Answer) -> str | None:
 # --- appended batches ----------------------------------------------------------------------
 
 
-def _marker(replica: Replica) -> Batch | None:
-    """Return the batch of `_appended` if it is a marker, or None."""
-    batch = _appended(replica)
+def _appended_marker(replica: Replica) -> Batch | None:
+    """Return the batch of `_appended_transactional_batch` if it is a marker, or None."""
+    batch = _appended_transactional_batch(replica)
     return batch if batch is not None and batch.is_control else None
 
 
-def _appended(replica: Replica) -> Batch | None:
+def _appended_transactional_batch(replica: Replica) -> Batch | None:
     """Return the transactional batch that the latest leader has just appended, or None.
 
     Deposed leaders do not count, because their writes are lost.
@@ -128,11 +128,11 @@ def _appended(replica: Replica) -> Batch | None:
 @check("T2", "appended")
 def _markers_match_their_decision(replica: Replica) -> str | None:
     """A marker is written only after its decision is committed, and matches it."""
-    batch = _marker(replica)
+    batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
         return None
-    decided = _decided(replica, batch)
+    decided = _decision_for_marker(replica, batch)
     where = f"{replica.expected.name}: {marker} of {batch!r}"
     if decided is None:
         return f"{where}, but no decision about its transaction is committed"
@@ -142,7 +142,7 @@ def _markers_match_their_decision(replica: Replica) -> str | None:
     return None
 
 
-def _decided(replica: Replica, batch: Batch) -> DecidedTxn | None:
+def _decision_for_marker(replica: Replica, batch: Batch) -> DecidedTxn | None:
     """Return the committed decision about the transaction that a marker ends, or None."""
     identity = batch.producer_id, batch.producer_epoch
     return replica.model.transactions.decided.get(identity)
@@ -151,8 +151,8 @@ def _decided(replica: Replica, batch: Batch) -> DecidedTxn | None:
 @check("T4", "appended")
 def _markers_stay_in_their_partitions(replica: Replica) -> str | None:
     """A marker is written only to partitions of its transaction."""
-    batch = _marker(replica)
-    decided = None if batch is None else _decided(replica, batch)
+    batch = _appended_marker(replica)
+    decided = None if batch is None else _decision_for_marker(replica, batch)
     if decided is None or replica.log.partition in decided.partitions:
         return None
     return (
@@ -162,14 +162,14 @@ def _markers_stay_in_their_partitions(replica: Replica) -> str | None:
 
 
 @check("T8", "appended")
-def _coordinators_do_not_come_back(replica: Replica) -> str | None:
+def _marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
     """No marker of a previous coordinator follows a marker of a later one (KAFKA-9144)."""
-    batch = _marker(replica)
+    batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
         return None
-    for each in unexpired_batches(replica, batch):
-        known = decode_marker(each) if each.is_control else None
+    for earlier in unexpired_batches(replica, batch):
+        known = decode_marker(earlier) if earlier.is_control else None
         if known is not None:
             if known.coordinator_epoch <= marker.coordinator_epoch:
                 return None
@@ -183,14 +183,14 @@ def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
 
     Otherwise no marker would end the transaction (KIP-890).
     """
-    batch = _appended(replica)
+    batch = _appended_transactional_batch(replica)
     if batch is None or batch.is_control:
         return None
     transactions = replica.model.transactions
-    place = replica.log.partition
+    partition = replica.log.partition
     known = transactions.owner(batch.producer_id)
     where = f"{replica.expected.name}: {batch!r} is appended"
-    if known is None or place not in known.topic_partitions:
+    if known is None or partition not in known.topic_partitions:
         return f"{where}, but the partition is in no transaction: {known}"
     if known.state is _S.ONGOING:
         fenced = batch.producer_epoch != known.producer_epoch
@@ -206,14 +206,15 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None)
 
     The marker of a previous leader may be lost if it was not committed.
     """
-    place = None if decided is None else decided.marked.get(log.partition)
-    return place is not None and any(
-        place == (each.base_offset, each.leader_epoch) for each in earlier_batches(log, batch)
+    marker_position = None if decided is None else decided.marked.get(log.partition)
+    return marker_position is not None and any(
+        marker_position == (earlier.base_offset, earlier.leader_epoch)
+        for earlier in earlier_batches(log, batch)
     )
 
 
 @check("T3", "transacted")
-def _transactions_end_everywhere(step: TransactionEvent) -> str | None:
+def _completed_transactions_have_all_markers(step: TransactionEvent) -> str | None:
     """A complete transaction's marker is its producer's last batch in each partition."""
     before = step.before
     after = step.after
@@ -221,21 +222,23 @@ def _transactions_end_everywhere(step: TransactionEvent) -> str | None:
     if before is None or after is None or before.state not in PREPARED:
         return None
     decided = model.transactions.decided.get((before.producer_id, before.producer_epoch))
-    for place in before.topic_partitions:
-        log = _true_log(model, place)
-        marked = None if decided is None else decided.marked.get(place)
+    for partition in before.topic_partitions:
+        log = _current_leader_log(model, partition)
+        marked = None if decided is None else decided.marked.get(partition)
         # Retention may delete a marker while the marker of another partition is still missing.
         if log is None or (marked is not None and marked[0] < log.log_start_offset):
             continue
-        if (wrong := _lacks_marker(log, before)) is not None:
-            return f"{step.transactional_id} is complete as {after}, but in {place} {wrong}"
+        if (wrong := _check_last_batch_is_marker(log, before)) is not None:
+            return f"{step.transactional_id} is complete as {after}, but in {partition} {wrong}"
     return None
 
 
-def _true_log(model: ClusterModel, place: TopicPartition) -> PartitionLog | None:
+def _current_leader_log(
+    model: ClusterModel, topic_partition: TopicPartition
+) -> PartitionLog | None:
     """Return the current leader's log; None without a leader, or after a permitted loss."""
-    state = None if model.image is None else model.image.partition(place)
-    partition = model.led(place)
+    state = None if model.image is None else model.image.partition(topic_partition)
+    partition = model.leader_replica(topic_partition)
     if state is None or partition is None or partition.leader is None:
         return None
     if partition.leader.leader_epoch != state.leader_epoch:
@@ -243,7 +246,7 @@ def _true_log(model: ClusterModel, place: TopicPartition) -> PartitionLog | None
     return None if model.partition(partition.log).may_have_lost else partition.log
 
 
-def _lacks_marker(log: PartitionLog, decided: TransactionMetadata) -> str | None:
+def _check_last_batch_is_marker(log: PartitionLog, decided: TransactionMetadata) -> str | None:
     """Return the problem if the producer's last batch is not the decision's marker, or None."""
     for segment in reversed(log.segments):
         for batch in reversed(list(segment.all_batches())):

@@ -10,19 +10,19 @@ from minikafka.sim.rules.subjects import Problem
 
 
 @check("S5", "upkept")
-def _retention_takes_only_what_is_too_much(event: MaintenanceEvent) -> str | None:
+def _retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log = event.before.log
     before = event.before
     config = log.config
     if not config.deleted or config.compacted:
         return None  # clients delete records of compacted topics, too
-    gone = [each for each in before.segments if each.next_offset <= log.log_start_offset]
+    gone = [view for view in before.segments if view.next_offset <= log.log_start_offset]
     for number, segment in enumerate(gone):
         age_ms = event.now_timestamp_ms - segment.timestamp_ms
         if segment.size and 0 <= config.retention_ms < age_ms and segment.timestamp_ms >= 0:
             continue
-        rest = log.size_bytes + sum(each.size for each in gone[number + 1 :])
+        rest = log.size_bytes + sum(view.size for view in gone[number + 1 :])
         if not segment.size or 0 <= config.retention_bytes <= rest:
             continue
         return Problem(
@@ -36,7 +36,7 @@ def _retention_takes_only_what_is_too_much(event: MaintenanceEvent) -> str | Non
 
 
 @check("P8", "upkept")
-def _producers_are_forgotten_when_they_are_silent(event: MaintenanceEvent) -> str | None:
+def _only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
     """A producer expires only after producer.id.expiration.ms without a write.
 
     A producer with an open transaction does not expire.

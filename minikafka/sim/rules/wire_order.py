@@ -66,12 +66,12 @@ class WireOrder:
         self._ports = ports
         self._connections: dict[int, _Connection] = {}
 
-    def connected(self, connection: int, port: int) -> None:
+    def on_connect(self, connection: int, port: int) -> None:
         """Add a new connection."""
         if port in self._ports:
             self._connections[connection] = _Connection(connection)
 
-    def wrote(self, connection: int, side: int, data: bytes) -> None:
+    def on_write(self, connection: int, side: int, data: bytes) -> None:
         """Check a write; side 0 opened the connection."""
         known = self._connections.get(connection)
         if known is None:
@@ -79,15 +79,19 @@ class WireOrder:
         stream = known.answers if side else known.requests
         size = len(data)
         position = stream.skip
-        if not position and not stream.head and _is_plain(known, side, data, size):
+        if (
+            not position
+            and not stream.head
+            and _try_single_frame_fast_path(known, side, data, size)
+        ):
             return
         if position >= size:
             stream.skip = position - size
             return
-        take = self._answer if side else self._request
+        take = self._check_response if side else self._record_request
         try:
             if stream.head:
-                position = self._continue(known, stream, data, side)
+                position = self._read_split_frame(known, stream, data, side)
             while position < size:
                 length = take(known, data, position)
                 if not length:
@@ -95,14 +99,16 @@ class WireOrder:
                     break
                 position += length
         except FrameError as refused:
-            self._leave(known, side, refused)
+            self._stop_checking(known, side, refused)
             return
         stream.skip = position - size if position > size else 0
 
-    def _continue(self, known: _Connection, stream: _Stream, data: bytes, side: int) -> int:
+    def _read_split_frame(
+        self, known: _Connection, stream: _Stream, data: bytes, side: int
+    ) -> int:
         """Read the frame of an earlier write; return the next frame's start in `data`."""
         head = stream.head
-        take = self._answer if side else self._request
+        take = self._check_response if side else self._record_request
         step = _HEAD_STEP_BYTES
         while True:
             joined = head + data[:step]
@@ -115,7 +121,7 @@ class WireOrder:
                 return len(data)
             step *= 4
 
-    def _leave(self, known: _Connection, side: int, refused: FrameError) -> None:
+    def _stop_checking(self, known: _Connection, side: int, refused: FrameError) -> None:
         """Stop checking a connection that has lost its framing.
 
         The broker disconnects a client that sends an invalid frame. An invalid frame from a
@@ -128,13 +134,13 @@ class WireOrder:
             )
             self._on_violation("W1", text)
 
-    def _request(self, known: _Connection, data: bytes, start: int) -> int:
+    def _record_request(self, known: _Connection, data: bytes, start: int) -> int:
         """Store one request; return its length with prefix, or 0 if more bytes are needed."""
         here = len(data) - start
         if here < _REQUEST.size:
-            return _check_early(data, start, _REQUEST.size)
+            return _check_partial_frame(data, start, _REQUEST.size)
         length, api_key, version, correlation_id = _REQUEST.unpack_from(data, start)
-        total = _checked(length, _REQUEST.size)
+        total = _validate_frame_length(length, _REQUEST.size)
         if api_key == _PRODUCE:
             acks = produce_acks(data, start + _REQUEST.size, version)
             if acks == 0:
@@ -147,12 +153,12 @@ class WireOrder:
         known.waiting.append(correlation_id)
         return total
 
-    def _answer(self, known: _Connection, data: bytes, start: int) -> int:
+    def _check_response(self, known: _Connection, data: bytes, start: int) -> int:
         """Check one response; return its length with prefix, or 0 if more bytes are needed."""
         if len(data) - start < _RESPONSE.size:
-            return _check_early(data, start, _RESPONSE.size)
+            return _check_partial_frame(data, start, _RESPONSE.size)
         length, correlation_id = _RESPONSE.unpack_from(data, start)
-        total = _checked(length, _RESPONSE.size)
+        total = _validate_frame_length(length, _RESPONSE.size)
         waiting = known.waiting
         due = waiting.popleft() if waiting else None
         if due != correlation_id:
@@ -165,7 +171,7 @@ class WireOrder:
         return total
 
 
-def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
+def _try_single_frame_fast_path(known: _Connection, side: int, data: bytes, size: int) -> bool:
     """Handle the common write and return True; return False for any other write.
 
     The common write is one whole valid frame that is not a Produce or SaslHandshake request.
@@ -188,14 +194,16 @@ def _is_plain(known: _Connection, side: int, data: bytes, size: int) -> bool:
     return True
 
 
-def _check_early(data: bytes, start: int, least: int) -> int:
+def _check_partial_frame(data: bytes, start: int, least: int) -> int:
     """Reject a frame that is too short as soon as its length has arrived; return 0."""
     if len(data) - start >= LENGTH_BYTES:
-        _checked(int.from_bytes(data[start : start + LENGTH_BYTES], signed=True), least)
+        _validate_frame_length(
+            int.from_bytes(data[start : start + LENGTH_BYTES], signed=True), least
+        )
     return 0
 
 
-def _checked(length: int, least: int) -> int:
+def _validate_frame_length(length: int, least: int) -> int:
     """Return the length of a frame with its prefix.
 
     Raises:

@@ -53,7 +53,7 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
         size = min(max(1, len(seeds) // (cluster.threads * SHARES)), SHARE_SEEDS_MAX)
         parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
         # Dask would store a large keyword argument under its name, for the jobs of all clients.
-        task = partial(_run_part, job=asdict(job), path=_own_path())
+        task = partial(_run_seed_chunk, job=asdict(job), path=_caller_import_paths())
         with closing(cluster.map(task, parts)) as results:
             for _, reports in results:
                 yield from map(Report.from_dict, reports)
@@ -118,13 +118,15 @@ class DaskCluster:
         """Yield the index and the result of each item when it is ready; closing cancels the rest."""
         distributed: Any = import_module("distributed")
         # With `pure=False`, Dask runs a repeated request again instead of reusing its result.
-        waiting = {each: n for n, each in enumerate(self.client.map(task, items, pure=False))}
+        waiting = {
+            future: n for n, future in enumerate(self.client.map(task, items, pure=False))
+        }
         try:
             while waiting:
                 with suppress(TimeoutError, CancelledError), self.client.as_current():
                     distributed.wait(list(waiting), POLL_S, "FIRST_COMPLETED")
                 self.check_workers()
-                for future in [each for each in waiting if each.done()]:
+                for future in [future for future in waiting if future.done()]:
                     yield waiting.pop(future), self.result(future)
         finally:
             self.client.cancel(list(waiting))
@@ -151,14 +153,16 @@ class DaskCluster:
             raise WorkerFailed(f"{where}; {hint}") from error
 
 
-def _own_path() -> list[str]:
+def _caller_import_paths() -> list[str]:
     """Return the folders of the caller's modules, without those of its Python."""
     entries = (os.path.abspath(entry) for entry in sys.path)
-    homes = tuple(os.path.join(each, "") for each in (sys.prefix, sys.base_prefix))
+    homes = tuple(os.path.join(prefix, "") for prefix in (sys.prefix, sys.base_prefix))
     return [entry for entry in entries if not entry.startswith(homes)]
 
 
-def _run_part(seeds: list[int], job: dict[str, Any], path: list[str]) -> list[dict[str, Any]]:
+def _run_seed_chunk(
+    seeds: list[int], job: dict[str, Any], path: list[str]
+) -> list[dict[str, Any]]:
     """Run seeds on a Dask worker; return their reports.
 
     On machines that share files, the job finds the modules of the caller first. The worker's own

@@ -53,7 +53,7 @@ class Job:
         self.load()
         if self.check is None:
             return
-        check = _find(self.check)
+        check = _import_object(self.check)
         wanted = inspect.signature(check).parameters
         try:
             check(**{name: value for name, value in self.options.items() if name in wanted})
@@ -69,10 +69,10 @@ class Job:
 
     def load(self) -> Any:
         """Import the target."""
-        return _find(self.target, self.file)
+        return _import_object(self.target, self.file)
 
 
-def _find(where: str, file: str | None = None) -> Any:
+def _import_object(where: str, file: str | None = None) -> Any:
     name, _, attribute = where.partition(":")
     module = sys.modules.get(name)
     if module is None and file is not None:

@@ -37,7 +37,7 @@ class Replay:
     def line(self) -> str:
         """Return the result as a sentence."""
         if self.identical is None:
-            return not_replayed()
+            return not_replayed_message()
         if self.identical:
             return "replayed: identical"
         return f"replayed: NOT the same run\n{self.difference}"
@@ -54,12 +54,12 @@ def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
         return Replay(failed, identical=False, difference="not tried: it would take as long")
     with tempfile.TemporaryDirectory() as folder:
         second_trace, third_trace = Path(folder, "second"), Path(folder, "third")
-        second = _once(job, failed.seed, second_trace)
+        second = _run_once(job, failed.seed, second_trace)
         shown = second if second.text else failed
         events = _last_events(second, second_trace, timeline_lines)
         if (second.hash, second.verdict) == (failed.hash, failed.verdict):
             return Replay(shown, identical=True, timeline=events)
-        third = _once(job, failed.seed, third_trace)
+        third = _run_once(job, failed.seed, third_trace)
         where = _difference_text(second_trace, third_trace)
     heads = [
         f"  {name}: {report.verdict} hash={report.hash or 'none'}"
@@ -70,7 +70,7 @@ def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
     )
 
 
-def run_here(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Replay]:
+def run_in_process(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Replay]:
     """Run a seed once, in this process, and keep its trace as a replay does."""
     with tempfile.TemporaryDirectory() as folder:
         trace_file = Path(folder, "only")
@@ -79,7 +79,7 @@ def run_here(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Repl
     return report, Replay(report, identical=None, timeline=events)
 
 
-def unlike_workers() -> str:
+def hash_seed_warning() -> str:
     """Return why a run in this process may differ from a worker's; empty if it cannot.
 
     Clients store names in sets, whose order depends on PYTHONHASHSEED.
@@ -89,13 +89,13 @@ def unlike_workers() -> str:
     return "string hashes are salted here, PYTHONHASHSEED=0 makes it the run of a worker"
 
 
-def not_replayed() -> str:
+def not_replayed_message() -> str:
     """Return a remark on a run in this process that was not repeated."""
-    why = unlike_workers()
+    why = hash_seed_warning()
     return "not replayed: it ran in this process" + (f"; {why}" if why else "")
 
 
-def _once(job: Job, seed: int, trace_file: Path) -> Report:
+def _run_once(job: Job, seed: int, trace_file: Path) -> Report:
     (report,) = run_seeds(job, [seed], jobs=1, trace_file=str(trace_file))
     return report
 
@@ -113,9 +113,9 @@ def _last_events(report: Report, trace_file: Path, lines: int) -> str:
 def _difference_text(one: Path, other: Path) -> str:
     if not one.exists() or not other.exists():
         return "one of the two replays left no trace"
-    found = first_difference(read_trace(str(one)), read_trace(str(other)))
-    if found is None:
+    difference = first_difference(read_trace(str(one)), read_trace(str(other)))
+    if difference is None:
         # Keeping a trace allocates memory, which affects code that orders objects by address.
         return "the two replays, which keep a trace, were the same: the first run was not"
-    index, left, right = found
+    index, left, right = difference
     return f"the two replays part at event {index}:\n  {left}\n  {right}"

@@ -74,12 +74,12 @@ def run_seeds(
                 pool.run({"seed": seed, **asked})
             if not pool.size:
                 return
-            yield from pool.ended()
+            yield from pool.poll_reports()
     finally:
         pool.close()
 
 
-def _check_answer(job: Job, line: bytes) -> None:
+def _raise_if_job_failed(job: Job, line: bytes) -> None:
     """Raise the error with which a worker has answered a job."""
     answer = json.loads(line)
     if "refused" in answer:
@@ -90,7 +90,7 @@ def _check_answer(job: Job, line: bytes) -> None:
         raise failure
 
 
-def _death(code: int) -> WorkerFailed:
+def _worker_died_error(code: int) -> WorkerFailed:
     return WorkerFailed(
         f"the worker died: {system.describe_exit_code(code).removeprefix('killed by ')}"
     )
@@ -118,7 +118,7 @@ class _SpawningPool:
         """Run one seed."""
         self._running.append(SpawnedSeed(self._order, asked, self._ended.put))
 
-    def ended(self) -> list[Report]:
+    def poll_reports(self) -> list[Report]:
         """Wait briefly, and return the report of a seed that has ended."""
         try:
             seed = self._ended.get(timeout=_POLL_S)  # Ctrl-C interrupts no wait on Windows
@@ -127,8 +127,8 @@ class _SpawningPool:
         self._running.remove(seed)
         code = seed.close()
         if not seed.answer:
-            raise _death(code)
-        _check_answer(self._job, seed.answer)
+            raise _worker_died_error(code)
+        _raise_if_job_failed(self._job, seed.answer)
         return [seed.report()]
 
     def close(self) -> None:
@@ -160,8 +160,8 @@ class _ForkingPool:
         self._write(json.dumps(order).encode() + b"\n")
         line = read_line(self._control)
         if not line:
-            raise self._died()
-        _check_answer(self._job, line)
+            raise self._reap_dead_worker()
+        _raise_if_job_failed(self._job, line)
         self._ready = True
 
     def run(self, asked: dict[str, Any]) -> None:
@@ -179,13 +179,13 @@ class _ForkingPool:
             while data:
                 data = data[self._process.stdin.write(data) or 0 :]
         except BrokenPipeError:
-            raise self._died() from None
+            raise self._reap_dead_worker() from None
 
-    def _died(self) -> WorkerFailed:
+    def _reap_dead_worker(self) -> WorkerFailed:
         self._ready = False
-        return _death(self._process.wait())
+        return _worker_died_error(self._process.wait())
 
-    def ended(self) -> list[Report]:
+    def poll_reports(self) -> list[Report]:
         """Wait briefly, and return the reports of the seeds that have ended."""
         reports = []
         for key, _ in self._selector.select(_POLL_S):
@@ -198,9 +198,9 @@ class _ForkingPool:
                 continue
             self._selector.unregister(stream)
             stream.close()
-            reports.append(_report(*self._running.pop(stream)))
+            reports.append(_parse_report(*self._running.pop(stream)))
         if not reports and self._process.poll() is not None:
-            raise self._died()
+            raise self._reap_dead_worker()
         return reports
 
     def close(self) -> None:
@@ -219,7 +219,7 @@ class _ForkingPool:
             stream.close()
 
 
-def _report(seed: int, output: bytearray) -> Report:
+def _parse_report(seed: int, output: bytearray) -> Report:
     *_, last = output.strip().split(b"\n")
     if not last:
         return Report(seed, violations=["crash"], text="the process ended without a report")

@@ -21,10 +21,10 @@ from typing import Any
 from minikafka import system
 from minikafka.sim.runner.job import Report
 from minikafka.sim.runner.worker import (
+    accept_job,
     crash_report,
     kill_after_s,
     run_seed,
-    take_job,
     timeout_report,
 )
 
@@ -57,11 +57,11 @@ class SpawnedSeed:
             **system.detached_options(),
         )
         self._reader = threading.Thread(
-            target=self._read, args=(order, asked, on_end), daemon=True
+            target=self._send_job_and_read_output, args=(order, asked, on_end), daemon=True
         )
         self._reader.start()
 
-    def _read(
+    def _send_job_and_read_output(
         self,
         order: dict[str, Any],
         asked: dict[str, Any],
@@ -69,7 +69,7 @@ class SpawnedSeed:
     ) -> None:
         process = self._process
         assert process.stdin is not None and process.stdout is not None
-        limit = threading.Timer(kill_after_s(asked["wall_limit_s"]), self._kill_late)
+        limit = threading.Timer(kill_after_s(asked["wall_limit_s"]), self._kill_on_timeout)
         limit.daemon = True
         try:
             with suppress(OSError):  # the process has ended
@@ -84,7 +84,7 @@ class SpawnedSeed:
             limit.cancel()
             on_end(self)
 
-    def _kill_late(self) -> None:
+    def _kill_on_timeout(self) -> None:
         self._is_late = True
         self._process.kill()
 
@@ -128,7 +128,7 @@ def main() -> None:
         reports.flush()
 
     threading.Thread(target=end_with_the_runner, daemon=True).start()
-    job = take_job(order, send)
+    job = accept_job(order, send)
     if job is not None:
         run_seed(job, send, **asked)
     sys.stdout.flush()

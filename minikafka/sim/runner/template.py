@@ -29,7 +29,7 @@ from pathlib import Path
 from typing import IO, NoReturn
 
 from minikafka import system
-from minikafka.sim.runner.worker import readable, serve_job
+from minikafka.sim.runner.worker import serve_job, wait_readable
 
 _KILLED = -9
 _SIMULATOR = "minikafka.sim.scenario"
@@ -57,17 +57,17 @@ def main() -> None:
     system.reap_children(by_kernel=True)
     chance = sys.modules.get("minikafka.sim.engine.plug_chance")
     if chance is not None:
-        chance.made_at_import()
+        chance.find_import_time_generators()
     gc.collect()
     gc.freeze()
     if chance is not None:
-        chance.leave_out_frozen()
+        chance.exclude_frozen_objects()
     while os.read(0, 1):
         if not system.fork():
-            _keep(control)
+            _fork_and_supervise_worker(control)
 
 
-def _keep(control: socket.socket) -> NoReturn:
+def _fork_and_supervise_worker(control: socket.socket) -> NoReturn:
     """Start a worker, and report its process id and its exit code."""
     system.reap_children(by_kernel=False)
     descriptors = system.receive_descriptors(control, 4)
@@ -110,7 +110,7 @@ class _Template:
                     "-m",
                     "minikafka.sim.runner.template",
                     str(theirs.fileno()),
-                    *_imported(simulates),
+                    *_modules_to_preload(simulates),
                 ],
                 stdin=subprocess.PIPE,
                 stdout=2,
@@ -121,9 +121,9 @@ class _Template:
             )
 
     @property
-    def runs(self) -> bool:
+    def is_running(self) -> bool:
         """True until the template ends, also in processes that were forked from the runner."""
-        return not readable(self.control, timeout_s=0)  # readable only at EOF
+        return not wait_readable(self.control, timeout_s=0)  # readable only at EOF
 
     def close(self) -> None:
         """End the process; workers that still run end by themselves."""
@@ -133,7 +133,7 @@ class _Template:
         self.process.wait()
 
 
-def _imported(simulates: bool) -> list[str]:
+def _modules_to_preload(simulates: bool) -> list[str]:
     """Return the modules that the template imports.
 
     The list is fixed for runs with pytest and for runs without. If it followed the runner's
@@ -159,8 +159,8 @@ def current_template() -> _Template:
     variables = environment()
     simulates = _SIMULATOR in sys.modules
     for template in _started:
-        suits = _read_at_start(template.variables) == _read_at_start(variables)
-        if suits and template.simulates >= simulates and template.runs:
+        suits = _startup_variables(template.variables) == _startup_variables(variables)
+        if suits and template.simulates >= simulates and template.is_running:
             return template
     while len(_started) >= _TEMPLATES_MAX:
         _started.pop(0).close()
@@ -168,7 +168,7 @@ def current_template() -> _Template:
     return _started[-1]
 
 
-def _read_at_start(variables: dict[str, str]) -> dict[str, str]:
+def _startup_variables(variables: dict[str, str]) -> dict[str, str]:
     return {name: value for name, value in variables.items() if name.startswith(_READ_AT_START)}
 
 
@@ -209,7 +209,7 @@ class WorkerProcess:
                 assert template.process.stdin is not None
                 template.process.stdin.write(b"+")
                 # The descriptors have arrived when the keeper writes. The template may also end.
-                readable(self._status, template.control)
+                wait_readable(self._status, template.control)
         finally:
             os.close(theirs)
             os.close(status)
@@ -217,7 +217,7 @@ class WorkerProcess:
     def poll(self, timeout_s: float | None = 0.0) -> int | None:
         """Return the exit code, negative for a signal; None if still running at the timeout."""
         while self._lines.count(b"\n") < 2:
-            if not readable(self._status, timeout_s=timeout_s):
+            if not wait_readable(self._status, timeout_s=timeout_s):
                 return None
             data = os.read(self._status, 100)
             if not data:  # its keeper was killed
@@ -234,7 +234,7 @@ class WorkerProcess:
     def kill(self) -> None:
         """Kill the worker with SIGKILL."""
         while self.poll() is None and not self._lines:  # `poll` reads the line with its id
-            readable(self._status)
+            wait_readable(self._status)
         if self.poll() is None:
             system.kill_process(int(self._lines))
 

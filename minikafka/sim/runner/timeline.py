@@ -44,18 +44,18 @@ _Span: TypeAlias = tuple[bytes, int, int]
 """A buffer, and the start and end of a frame in it."""
 
 
-def request_words(api_key: int, request: Any) -> str | None:
+def describe_request(api_key: int, request: Any) -> str | None:
     """Return a short description of a request."""
     if api_key == ApiKey.PRODUCE:
         parts = [
-            f"{_topic(topic)}-{asked.index} {_records(asked.records)}"
+            f"{_topic_name(topic)}-{asked.index} {_describe_records(asked.records)}"
             for topic in request.topics
             for asked in topic.partitions
         ]
         return f"{' '.join(parts)} acks={request.acks}"
     if api_key == ApiKey.FETCH:
         parts = [
-            f"{_topic(topic)}-{asked.index}@{asked.fetch_offset}"
+            f"{_topic_name(topic)}-{asked.index}@{asked.fetch_offset}"
             for topic in request.topics
             for asked in topic.partitions
         ]
@@ -81,21 +81,23 @@ def request_words(api_key: int, request: Any) -> str | None:
     return ""
 
 
-def answer_words(api_key: int, response: Any) -> str | None:
+def describe_response(api_key: int, response: Any) -> str | None:
     """Return a short description of a response."""
     if api_key == ApiKey.PRODUCE:
         return " ".join(
-            f"{_topic(topic)}-{result.index} {_error(result.error_code) or f'offset {result.base_offset}'}"
+            f"{_topic_name(topic)}-{result.index} {_error_name(result.error_code) or f'offset {result.base_offset}'}"
             for topic in response.topics
             for result in topic.partitions
         )
     if api_key == ApiKey.FETCH:
         parts = [
-            _fetched(topic, result) for topic in response.topics for result in topic.partitions
+            _describe_fetched_partition(topic, result)
+            for topic in response.topics
+            for result in topic.partitions
         ]
-        return " ".join(filter(None, [_error(response.error_code), *parts])) or None
+        return " ".join(filter(None, [_error_name(response.error_code), *parts])) or None
     if api_key == ApiKey.BROKER_HEARTBEAT:
-        error = _error(response.error_code)
+        error = _error_name(response.error_code)
         return error or ("fenced" if response.is_fenced else None)
     if api_key == ApiKey.METADATA:
         return " ".join(
@@ -107,34 +109,34 @@ def answer_words(api_key: int, response: Any) -> str | None:
         (result,) = response.topics[0].partitions
         return f"{'granted' if result.vote_granted else 'refused'} epoch {result.leader_epoch}"
     if api_key == ApiKey.ALTER_PARTITION:
-        return _error(response.error_code) or " ".join(
-            _error(result.error_code) or f"isr {list(result.isr)}"
+        return _error_name(response.error_code) or " ".join(
+            _error_name(result.error_code) or f"isr {list(result.isr)}"
             for topic in response.topics
             for result in topic.partitions
         )
-    return _error(getattr(response, "error_code", 0)) or "ok"
+    return _error_name(getattr(response, "error_code", 0)) or "ok"
 
 
-def _fetched(topic: Any, result: Any) -> str:
+def _describe_fetched_partition(topic: Any, result: Any) -> str:
     """Describe one partition of a fetch response; empty if it has nothing new."""
-    where = f"{_topic(topic)}-{result.index}"
+    where = f"{_topic_name(topic)}-{result.index}"
     if result.error_code:
-        return f"{where} {_error(result.error_code)}"
+        return f"{where} {_error_name(result.error_code)}"
     if result.diverging_epoch is not None:
         epoch, end = result.diverging_epoch
         return f"{where} diverges: epoch {epoch} ends at {end}"
     if result.records is not None and len(result.records):
-        return f"{where} {_records(result.records)} hw={result.high_watermark}"
+        return f"{where} {_describe_records(result.records)} hw={result.high_watermark}"
     return ""
 
 
-def _topic(topic: Any) -> str:
+def _topic_name(topic: Any) -> str:
     if topic.topic_id == CLUSTER_METADATA_TOPIC_ID:
         return CLUSTER_METADATA_TOPIC
     return topic.name or f"topic:{str(topic.topic_id)[:8]}"
 
 
-def _error(code: Any) -> str:
+def _error_name(code: Any) -> str:
     number = int(getattr(code, "value", code))
     if not number:
         return ""
@@ -144,7 +146,7 @@ def _error(code: Any) -> str:
         return f"error {number}"
 
 
-def _records(data: memoryview | None) -> str:
+def _describe_records(data: memoryview | None) -> str:
     """Return offsets and number of the records in a span."""
     if data is None or not len(data):
         return "no records"
@@ -198,7 +200,7 @@ class _Stream:
         self.needed = LENGTH_BYTES
         self.pieces: list[bytes] = []
 
-    def cut(self, data: bytes) -> list[_Span]:
+    def split_frames(self, data: bytes) -> list[_Span]:
         """Add the data of a write; return the frames that are complete now.
 
         Raises:
@@ -253,8 +255,8 @@ def timeline(events: Sequence[TraceEvent], *, last: int = 80) -> str:
     """
     reader = _Reader()
     for event in events:
-        reader.take(event)
-    return "\n".join(_shown(reader.finished(), last))
+        reader.add_event(event)
+    return "\n".join(_format_last_lines(reader.all_lines(), last))
 
 
 class _Reader:
@@ -264,12 +266,12 @@ class _Reader:
         self._lines: list[_Line] = []
         self._connections: dict[str, _Connection] = {}
 
-    def take(self, event: TraceEvent) -> None:
+    def add_event(self, event: TraceEvent) -> None:
         """Process the next event."""
         kind = event.kind
         if kind == "tx":
             if event.data:
-                self._wrote(event)
+                self._on_write(event)
         elif kind == "syn":
             words = event.text.split(" ")
             if len(words) > 2:
@@ -284,7 +286,7 @@ class _Reader:
         elif kind in _SHOWN:
             self._lines.append(_Line(event.at_ns, f"{kind.upper()} {event.text}"))
 
-    def finished(self) -> list[_Line]:
+    def all_lines(self) -> list[_Line]:
         """Return all lines, including a line for each incomplete frame."""
         torn = []
         for connection in self._connections.values():
@@ -297,7 +299,7 @@ class _Reader:
             self._lines.sort(key=lambda line: line.at_ns)
         return self._lines
 
-    def _wrote(self, event: TraceEvent) -> None:
+    def _on_write(self, event: TraceEvent) -> None:
         number, _, end = event.text.partition(".")
         side = 1 if end == "1" else 0
         connection = self._connections.get(number)
@@ -309,8 +311,8 @@ class _Reader:
             stream = connection.streams[side]
             stream.at_ns = event.at_ns
             try:
-                for frame in stream.cut(event.data):
-                    asked = (_answered if side else _asked)(connection, frame)
+                for frame in stream.split_frames(event.data):
+                    asked = (_match_response if side else _track_request)(connection, frame)
                     self._lines.append(_Line(event.at_ns, way, frame, asked, side))
                 return
             except _NoFrameError:
@@ -321,7 +323,7 @@ class _Reader:
         self._lines.append(_Line(event.at_ns, f"{way}  {len(event.data)} bytes"))
 
 
-def _asked(connection: _Connection, frame: _Span) -> _SentRequest | None:
+def _track_request(connection: _Connection, frame: _Span) -> _SentRequest | None:
     """Return a request's header, or None; store it if the request gets a response."""
     data, start, end = frame
     if end - start < _REQUEST.size:
@@ -336,7 +338,7 @@ def _asked(connection: _Connection, frame: _Span) -> _SentRequest | None:
     return asked
 
 
-def _answered(connection: _Connection, frame: _Span) -> _SentRequest | None:
+def _match_response(connection: _Connection, frame: _Span) -> _SentRequest | None:
     """Return the request that a response belongs to; None if the request is unknown."""
     data, start, end = frame
     if end - start < _CORRELATION_ID.size:
@@ -347,7 +349,7 @@ def _answered(connection: _Connection, frame: _Span) -> _SentRequest | None:
 # --- lines ------------------------------------------------------------------------------------
 
 
-def _shown(lines: list[_Line], last: int) -> list[str]:
+def _format_last_lines(lines: list[_Line], last: int) -> list[str]:
     """Format lines from the last one backwards, until there are `last` of them."""
     shown: deque[str] = deque()
     folded = looked_at = 0
@@ -355,25 +357,25 @@ def _shown(lines: list[_Line], last: int) -> list[str]:
         if len(shown) >= last or looked_at >= _LOOKED_AT_MAX:
             break
         looked_at += 1
-        text = line.text if line.frame is None else _frame(line, line.frame)
+        text = line.text if line.frame is None else _format_frame(line, line.frame)
         if text is None:
             folded += 1
             continue
-        _fold(shown, folded)
+        _prepend_idle_count(shown, folded)
         folded = 0
         shown.appendleft(f"{line.at_ns / 1e9:12.6f}  {text}")
-    _fold(shown, folded)
+    _prepend_idle_count(shown, folded)
     while len(shown) > last:
         shown.popleft()
     return list(shown)
 
 
-def _fold(shown: deque[str], count: int) -> None:
+def _prepend_idle_count(shown: deque[str], count: int) -> None:
     if count:
         shown.appendleft(f"{'':12}  ... {count} idle fetches and heartbeats")
 
 
-def _frame(line: _Line, span: _Span) -> str | None:
+def _format_frame(line: _Line, span: _Span) -> str | None:
     """Return the text for a frame; None for an idle fetch or heartbeat."""
     asked = line.asked
     data, start, end = span
@@ -387,7 +389,7 @@ def _frame(line: _Line, span: _Span) -> str | None:
     # Decoded batches refer to the frame's buffer, which must not be shared: copy it.
     frame = memoryview(bytearray(data[start:end]))
     try:
-        words = (_answer if line.side else _request)(asked, frame)
+        words = (_format_response if line.side else _format_request)(asked, frame)
     except _DECODE_ERRORS:
         words = f"{end - start} bytes"
     if words is None:
@@ -396,24 +398,24 @@ def _frame(line: _Line, span: _Span) -> str | None:
     return f"{line.text}  {head}  {words}".rstrip()
 
 
-def _request(asked: _SentRequest, frame: memoryview) -> str | None:
+def _format_request(asked: _SentRequest, frame: memoryview) -> str | None:
     position = decode_header(frame).body_position
     request = decode_request(asked.api_key, asked.version, frame, position)
-    words = request_words(asked.api_key, request)
+    words = describe_request(asked.api_key, request)
     if asked.api_key == ApiKey.FETCH and words is not None:
-        words += _session(request)
+        words += _describe_fetch_session(request)
     return words
 
 
-def _answer(asked: _SentRequest, frame: memoryview) -> str | None:
+def _format_response(asked: _SentRequest, frame: memoryview) -> str | None:
     _, response = decode_response(asked.api_key, asked.version, frame)
-    words = answer_words(asked.api_key, response)
+    words = describe_response(asked.api_key, response)
     if asked.api_key == ApiKey.FETCH and words is not None and response.session_id:
         words += f" session {response.session_id}"
     return words
 
 
-def _session(request: Any) -> str:
+def _describe_fetch_session(request: Any) -> str:
     """Return the fetch session that a request belongs to or opens (KIP-227)."""
     if request.session_epoch < 0:
         return ""

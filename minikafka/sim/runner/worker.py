@@ -59,17 +59,17 @@ def serve_job(control: socket.socket) -> None:
         if not byte:
             return  # the runner has ended
         line += byte
-    job = take_job(json.loads(line), control.sendall)
+    job = accept_job(json.loads(line), control.sendall)
     if job is not None:
-        _serve(job, control)
+        _fork_supervisors(job, control)
 
 
-def take_job(asked: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
+def accept_job(asked: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
     """Import the target, and send the answer; return None if the job cannot run."""
     _set_environment(asked["environment"])
     sys.path[:] = asked["path"]
     job = Job(**asked["job"])
-    answer = _get_ready(job)
+    answer = _prepare_job(job)
     send(json.dumps(answer).encode() + b"\n")
     return None if answer else job
 
@@ -80,7 +80,7 @@ def _set_environment(variables: dict[str, str]) -> None:
     os.environ.update(variables)
 
 
-def _get_ready(job: Job) -> dict[str, str]:
+def _prepare_job(job: Job) -> dict[str, str]:
     """Import and prepare the job; return the reason if that fails, else an empty dict."""
     try:
         job.prepare()
@@ -93,7 +93,7 @@ def _get_ready(job: Job) -> dict[str, str]:
             prepare()
         chance = sys.modules.get("minikafka.sim.engine.plug_chance")
         if chance is not None:
-            chance.made_at_import()  # else each child would search
+            chance.find_import_time_generators()  # else each child would search
     except JobRefused as error:
         return {"refused": str(error)}
     except BaseException as error:  # noqa: BLE001 - a test module may raise anything
@@ -102,7 +102,7 @@ def _get_ready(job: Job) -> dict[str, str]:
     return {}
 
 
-def _serve(job: Job, control: socket.socket) -> None:
+def _fork_supervisors(job: Job, control: socket.socket) -> None:
     """Fork a supervisor for each byte."""
     sys.stdout.flush()
     sys.stderr.flush()
@@ -118,7 +118,7 @@ def _serve(job: Job, control: socket.socket) -> None:
         os.waitpid(-1, 0)  # until the last one has ended
 
 
-def readable(*files: int | socket.socket, timeout_s: float | None = None) -> list[int]:
+def wait_readable(*files: int | socket.socket, timeout_s: float | None = None) -> list[int]:
     """Wait until a file is readable or at its end; return the descriptors of such files.
 
     `select.select` refuses descriptors above 1,023, and some Pythons for macOS lack `select.poll`.
@@ -160,15 +160,15 @@ def _supervise(job: Job, control: socket.socket) -> NoReturn:
             run_seed(job, stream.sendall, **asked)
         os.close(running)
         with contextlib.suppress(ConnectionError):
-            _watch(stream, child, ended, asked["seed"], asked["wall_limit_s"])
+            _wait_for_child(stream, child, ended, asked["seed"], asked["wall_limit_s"])
     os._exit(0)
 
 
-def _watch(
+def _wait_for_child(
     stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
 ) -> None:
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = readable(ended, stream, timeout_s=kill_after_s(wall_limit_s))
+    events = wait_readable(ended, stream, timeout_s=kill_after_s(wall_limit_s))
     if ended not in events:
         system.kill_process(child)
     _, status = os.waitpid(child, 0)
@@ -212,7 +212,7 @@ def run_seed(
     alarms = 0
     began_s = _processor_s()
 
-    def leave(report: Report) -> NoReturn:
+    def report_and_exit(report: Report) -> NoReturn:
         end_alarms()
         send(report_line(report))
         sys.stdout.flush()
@@ -229,7 +229,7 @@ def run_seed(
             f"{wall_limit_s:g} s of processor time, or {_LIMITS_REAL} times that of real time"
         )
         text = f"not done within {limit}; it was here:\n{stack}"
-        leave(Report(seed, violations=["wall-clock"], text=text))
+        report_and_exit(Report(seed, violations=["wall-clock"], text=text))
 
     gc.disable()
     end_alarms = system.set_alarm(wall_limit_s, on_alarm)
@@ -238,4 +238,4 @@ def run_seed(
     except BaseException as error:  # noqa: BLE001 - the child must report and exit
         name = f"error:{type(error).__name__}"
         report = Report(seed, violations=[name], text=traceback.format_exc())
-    leave(report)
+    report_and_exit(report)

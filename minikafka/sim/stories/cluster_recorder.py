@@ -27,7 +27,7 @@ from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartitio
 from minikafka.core.records.batch import split_batches
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import BrokerFault, Crash, Exit, FailedStart, Fault, Restart, TopicChange
-from minikafka.sim.rules.answer_rules import acknowledged
+from minikafka.sim.rules.answer_rules import acknowledged_batches
 from minikafka.sim.rules.invariants import (
     Answer,
     ApplyEvent,
@@ -133,30 +133,30 @@ class ClusterRecorder:
         self._loop = loop
         self._partitions: dict[TopicPartition, PartitionImage] = {}
         self._groups: dict[str, str] = {}
-        loop.network.on_fault.append(self._fault)
-        invariants.add("recorder", "appended", self._appended)
-        invariants.add("recorder", "truncated", self._truncated)
-        invariants.add("recorder", "watermark", self._committed)
-        invariants.add("recorder", "opened", self._opened)
-        invariants.add("recorder", "led", self._led)
-        invariants.add("recorder", "applied", self._applied)
-        invariants.add("recorder", "coordinated", self._coordinated)
-        invariants.add("recorder", "transacted", self._transacted)
-        invariants.on_answer.append(self._answered)
+        loop.network.on_fault.append(self._record_fault)
+        invariants.add("recorder", "appended", self._record_append)
+        invariants.add("recorder", "truncated", self._record_truncation)
+        invariants.add("recorder", "watermark", self._record_commit)
+        invariants.add("recorder", "opened", self._record_loss_at_restart)
+        invariants.add("recorder", "led", self._record_new_leader)
+        invariants.add("recorder", "applied", self._record_partition_changes)
+        invariants.add("recorder", "coordinated", self._record_group_changes)
+        invariants.add("recorder", "transacted", self._record_transaction_state)
+        invariants.on_answer.append(self._record_response)
 
     # --- logs --------------------------------------------------------------------------------
 
-    def _add(self, kind: StepKind, broker: BrokerId = _NO_BROKER, **details: Any) -> None:
+    def _add_step(self, kind: StepKind, broker: BrokerId = _NO_BROKER, **details: Any) -> None:
         self.steps.append(ClusterStep(self._loop.time(), kind, broker, **details))
 
-    def _appended(self, event: Replica) -> None:
+    def _record_append(self, event: Replica) -> None:
         partition = event.partition
         if partition is None:
             return  # a restarted broker is loading its log
         follower = partition.follower
         last = event.log.segments[-1].batches[-1]
         owners = event.model.transactions.of_producer
-        self._add(
+        self._add_step(
             "stored" if follower is None else "copied",
             event.broker,
             name=owners.get(last.producer_id, "") if last.is_transactional else "",
@@ -168,14 +168,14 @@ class ClusterRecorder:
             epoch=event.entries[-1].epoch,
         )
 
-    def _truncated(self, event: Replica) -> None:
+    def _record_truncation(self, event: Replica) -> None:
         end = event.log.log_end_offset
         if end >= event.before:
             return
         follower = None if event.partition is None else event.partition.follower
         leader = None if follower is None else event.expected.chains.get(follower.leader_id)
         lost = leader is None or not all(map(leader.holds, event.entries[:1]))
-        self._add(
+        self._add_step(
             "truncated",
             event.broker,
             text="lost" if lost else "",
@@ -185,9 +185,9 @@ class ClusterRecorder:
             other=_NO_BROKER if follower is None else follower.leader_id,
         )
 
-    def _committed(self, event: Replica) -> None:
+    def _record_commit(self, event: Replica) -> None:
         if event.leads and event.epoch >= 0:
-            self._add(
+            self._add_step(
                 "committed",
                 event.broker,
                 partition=event.log.partition,
@@ -196,10 +196,10 @@ class ClusterRecorder:
                 epoch=event.epoch,
             )
 
-    def _opened(self, event: OpenEvent) -> None:
+    def _record_loss_at_restart(self, event: OpenEvent) -> None:
         old = event.old
         if old is not None and event.chain.end < old.end:
-            self._add(
+            self._add_step(
                 "missing",
                 event.broker,
                 partition=event.log.partition,
@@ -210,8 +210,8 @@ class ClusterRecorder:
 
     # --- leaders -----------------------------------------------------------------------------
 
-    def _led(self, event: Replica) -> None:
-        self._add(
+    def _record_new_leader(self, event: Replica) -> None:
+        self._add_step(
             "led",
             event.broker,
             partition=event.log.partition,
@@ -219,7 +219,7 @@ class ClusterRecorder:
             isr=event.isr,
         )
 
-    def _applied(self, event: ApplyEvent) -> None:
+    def _record_partition_changes(self, event: ApplyEvent) -> None:
         if not event.newest:
             return
         for name in event.delta.partitions_changed:
@@ -227,17 +227,17 @@ class ClusterRecorder:
             before = self._partitions.get(name)
             self._partitions[name] = state
             if before is None or state.leader_epoch < before.leader_epoch:
-                self._elected(name, state, None)  # a new topic
+                self._record_election(name, state, None)  # a new topic
             elif state.leader != before.leader:
-                self._elected(name, state, before)
+                self._record_election(name, state, before)
             elif state.isr != before.isr:
-                self._add("isr", state.leader, partition=name, isr=state.isr)
+                self._add_step("isr", state.leader, partition=name, isr=state.isr)
 
-    def _elected(
+    def _record_election(
         self, name: TopicPartition, state: PartitionImage, before: PartitionImage | None
     ) -> None:
         clean = before is None or state.leader in (_NO_BROKER, *before.isr, *before.elr)
-        self._add(
+        self._add_step(
             "elected",
             state.leader,
             partition=name,
@@ -248,7 +248,7 @@ class ClusterRecorder:
 
     # --- groups and transactions ---------------------------------------------------------------
 
-    def _coordinated(self, event: GroupEvent) -> None:
+    def _record_group_changes(self, event: GroupEvent) -> None:
         if not event.latest:
             return
         coordinator = event.groups.coordinator
@@ -262,33 +262,33 @@ class ClusterRecorder:
             for group in table.values()
         ]
         for name, number, members in states:
-            text = f"{number} with {_members(members)}"
+            text = f"{number} with {_format_members(members)}"
             if self._groups.get(name) != text:
                 self._groups[name] = text
-                place = event.groups.partition.topic_partition
-                self._add("group", event.broker, partition=place, name=name, text=text)
+                partition = event.groups.partition.topic_partition
+                self._add_step("group", event.broker, partition=partition, name=name, text=text)
 
-    def _transacted(self, event: TransactionEvent) -> None:
+    def _record_transaction_state(self, event: TransactionEvent) -> None:
         after = event.after
         text = (
             "expired" if after is None else f"{after.state.text}, epoch {after.producer_epoch}"
         )
-        self._add("transaction", name=event.transactional_id, text=text)
+        self._add_step("transaction", name=event.transactional_id, text=text)
 
     # --- responses ---------------------------------------------------------------------------
 
-    def _answered(self, answer: Answer) -> None:
+    def _record_response(self, answer: Answer) -> None:
         if answer.from_broker or answer.response is None:
             return
         if answer.api_key == ApiKey.PRODUCE:
-            self._acknowledged(answer)
+            self._record_produce_acks(answer)
         elif answer.api_key == ApiKey.FETCH:
-            self._delivered(answer)
+            self._record_fetch(answer)
         elif answer.api_key in (ApiKey.SHARE_FETCH, ApiKey.SHARE_ACKNOWLEDGE):
-            self._shared(answer)
+            self._record_share_response(answer)
         elif answer.api_key == ApiKey.OFFSET_COMMIT:
             for partition, offset in _committed_offsets(answer):
-                self._add(
+                self._add_step(
                     "offset",
                     answer.broker.node_id,
                     partition=partition,
@@ -297,48 +297,48 @@ class ClusterRecorder:
                     name=answer.request.group_id,
                 )
 
-    def _acknowledged(self, answer: Answer) -> None:
-        for partition, base_offset, data in acknowledged(answer):
-            self._add(
+    def _record_produce_acks(self, answer: Answer) -> None:
+        for partition, base_offset, data in acknowledged_batches(answer):
+            self._add_step(
                 "acknowledged",
                 answer.broker.node_id,
                 partition=partition.topic_partition,
                 start=base_offset,
-                end=base_offset + _record_count(data),
+                end=base_offset + _count_records(data),
                 text="all" if answer.request.acks == -1 else str(answer.request.acks),
             )
 
-    def _delivered(self, answer: Answer) -> None:
+    def _record_fetch(self, answer: Answer) -> None:
         for topic in answer.response.topics:
             name = topic.name or answer.broker.image.topic_names.get(topic.topic_id)
-            for told in topic.partitions:
-                if name is not None and told.batches:
-                    self._add(
+            for result in topic.partitions:
+                if name is not None and result.batches:
+                    self._add_step(
                         "delivered",
                         answer.broker.node_id,
-                        partition=TopicPartition(name, told.index),
-                        start=told.batches[0].base_offset,
-                        end=told.batches[-1].next_offset,
+                        partition=TopicPartition(name, result.index),
+                        start=result.batches[0].base_offset,
+                        end=result.batches[-1].next_offset,
                     )
 
-    def _shared(self, answer: Answer) -> None:
+    def _record_share_response(self, answer: Answer) -> None:
         """Record the records that a member of a share group acquires, accepts or rejects."""
         request = answer.request
         names = answer.broker.image.topic_names
-        member = {"name": request.group_id, "text": _members([request.member_id], "")}
+        member = {"name": request.group_id, "text": _format_members([request.member_id], "")}
         for key, offset, kind in share_acknowledgements(answer):
             if key.topic_id in names and kind in ENDING_TYPES:
-                place = TopicPartition(names[key.topic_id], key.partition)
-                details = {"partition": place, "start": offset, "end": offset + 1, **member}
-                self._add("done", answer.broker.node_id, **details)
+                partition = TopicPartition(names[key.topic_id], key.partition)
+                details = {"partition": partition, "start": offset, "end": offset + 1, **member}
+                self._add_step("done", answer.broker.node_id, **details)
         for topic in answer.response.get("responses", ()):
-            for each in topic["partitions"]:
-                for batch in each.get("acquired_records") or ():
-                    self._add(
+            for result in topic["partitions"]:
+                for batch in result.get("acquired_records") or ():
+                    self._add_step(
                         "given",
                         answer.broker.node_id,
                         partition=TopicPartition(
-                            names[topic["topic_id"]], each["partition_index"]
+                            names[topic["topic_id"]], result["partition_index"]
                         ),
                         start=batch["first_offset"],
                         end=batch["last_offset"] + 1,
@@ -347,7 +347,7 @@ class ClusterRecorder:
 
     # --- faults ------------------------------------------------------------------------------
 
-    def _fault(self, fault: Fault) -> None:
+    def _record_fault(self, fault: Fault) -> None:
         if not isinstance(fault, TopicChange):
             self.steps.append(fault_step(self._loop.time(), fault))
 
@@ -371,7 +371,7 @@ def fault_step(at_s: float, fault: Fault) -> ClusterStep:
     return ClusterStep(at_s, kind, fault.broker, fault=fault)
 
 
-def _members(ids: Iterable[str], before: str = "the members ") -> str:
+def _format_members(ids: Iterable[str], before: str = "the members ") -> str:
     """Return the members of a group by the names that clients give them."""
     names = sorted(_LONG_ID.sub("", member_id) for member_id in ids)
     if len(names) > _MEMBERS_MAX:
@@ -379,7 +379,7 @@ def _members(ids: Iterable[str], before: str = "the members ") -> str:
     return f"{before}{' and '.join(names)}" if names else "no members"
 
 
-def _record_count(data: memoryview) -> int:
+def _count_records(data: memoryview) -> int:
     """Return the number of offsets that the batches of a produce request take."""
     return sum(batch.next_offset - batch.base_offset for batch in split_batches(data))
 

@@ -22,7 +22,7 @@ WORKS = "all brokers are running, and all replicas are in sync"
 """The only line if nothing is wrong with the cluster."""
 
 
-def standstill(
+def explain_standstill(
     troubles: Mapping[BrokerId, str | None],
     model: ClusterModel,
     cuts: Iterable[Sequence[Endpoint]],
@@ -35,19 +35,19 @@ def standstill(
     """
     running = [broker for broker, trouble in troubles.items() if trouble is None]
     lines = [f"broker {broker} {trouble}" for broker, trouble in troubles.items() if trouble]
-    lines += _cut_off(cuts)
+    lines += _describe_cut_links(cuts)
     if not running:
         lines.append(NONE_WORKS)
     else:
-        missing = _controller(model, running)
+        missing = _explain_missing_controller(model, running)
         if missing is not None:
             lines.append(missing)
         if model.image is not None:
-            lines += _partitions(model.image, running)
+            lines += _describe_unhealthy_partitions(model.image, running)
     return lines or [WORKS]
 
 
-def _cut_off(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
+def _describe_cut_links(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
     """Yield the cut links grouped by host, starting with the host that has the most."""
     pairs = [tuple(sorted(pair, key=str)) for pair in cuts]
     left = dict.fromkeys(pairs)
@@ -61,9 +61,11 @@ def _cut_off(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
             del left[pair]
 
 
-def _controller(model: ClusterModel, running: Sequence[BrokerId]) -> str | None:
+def _explain_missing_controller(model: ClusterModel, running: Sequence[BrokerId]) -> str | None:
     """Return which votes are missing if no running broker leads the metadata quorum."""
-    machines = [model.brokers[each].quorum.machine for each in running if each in model.brokers]
+    machines = [
+        model.brokers[broker].quorum.machine for broker in running if broker in model.brokers
+    ]
     if not machines or any(machine.is_leader for machine in machines):
         return None
     voters = max(machines, key=lambda machine: machine.epoch).voter_set.ids
@@ -73,29 +75,33 @@ def _controller(model: ClusterModel, running: Sequence[BrokerId]) -> str | None:
         return f"the voters {listed(voters)} have not elected a controller"
     return (
         f"no controller can be elected: that takes {needed} of the voters {listed(voters)}, and "
-        f"{_votes(absent)} missing"
+        f"{_format_missing_votes(absent)} missing"
     )
 
 
-def _votes(absent: Sequence[BrokerId]) -> str:
+def _format_missing_votes(absent: Sequence[BrokerId]) -> str:
     if len(absent) == 1:
         return f"the vote of broker {absent[0]} is"
     return f"the votes of brokers {listed(absent)} are"
 
 
-def _partitions(image: MetadataImage, running: Sequence[BrokerId]) -> list[str]:
+def _describe_unhealthy_partitions(
+    image: MetadataImage, running: Sequence[BrokerId]
+) -> list[str]:
     """Return the partitions that do not work, grouped by reason."""
-    found: dict[str, list[TopicPartition]] = {}
+    by_reason: dict[str, list[TopicPartition]] = {}
     for name, topic in image.topics.items():
         least = image.topic_config(name).min_insync_replicas
         for index, state in enumerate(topic.partitions):
-            reason = _reason(state, running, least)
+            reason = _partition_problem(state, running, least)
             if reason is not None:
-                found.setdefault(reason, []).append(TopicPartition(name, index))
-    return [f"{listed(places)}: {reason}" for reason, places in found.items()]
+                by_reason.setdefault(reason, []).append(TopicPartition(name, index))
+    return [f"{listed(partitions)}: {reason}" for reason, partitions in by_reason.items()]
 
 
-def _reason(state: PartitionImage, running: Sequence[BrokerId], least: int) -> str | None:
+def _partition_problem(
+    state: PartitionImage, running: Sequence[BrokerId], least: int
+) -> str | None:
     if state.leader == NO_LEADER or state.leader not in running:
         complete = state.isr or state.elr or state.last_known_elr
         if state.leader != NO_LEADER:

@@ -42,15 +42,15 @@ def story(
     """
     last = [clip_text(line, _TEXT_MAX) for line in ending][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
-    place = subject.partition, subject.offset
+    position = subject.partition, subject.offset
     record = "a record"
     if subject.partition is not None:
         record = (names or {}).get((subject.partition, subject.offset), record)
-    found = _merged(steps, _rank(steps, subject, down), place)
-    while subject.offset >= 0 and found and found[-1].rank > 1:
-        found.pop()  # drop context after the record's last step
-    chosen = _best(found, room)
-    return story_lines(_told(chosen, record, one_record=subject.offset >= 0), last)
+    ranked = _rank_and_merge_steps(steps, _choose_ranker(steps, subject, down), position)
+    while subject.offset >= 0 and ranked and ranked[-1].rank > 1:
+        ranked.pop()  # drop context after the record's last step
+    chosen = _top_ranked_steps(ranked, room)
+    return story_lines(_describe_steps(chosen, record, one_record=subject.offset >= 0), last)
 
 
 def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
@@ -72,21 +72,23 @@ def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
 # --- which steps matter ------------------------------------------------------------------------
 
 
-def _rank(steps: Sequence[ClusterStep], subject: Subject, down: Sequence[BrokerId]) -> Rank:
+def _choose_ranker(
+    steps: Sequence[ClusterStep], subject: Subject, down: Sequence[BrokerId]
+) -> Rank:
     if down:
-        return _of_brokers(steps, down)
+        return _outage_ranker(steps, down)
     if subject.partition is not None and subject.offset >= 0:
         return _OfRecord(steps, subject).rank
     if subject.group is not None:
-        return _of_group(steps, subject)
+        return _group_ranker(steps, subject)
     if subject.transactional_id is not None:
-        return _of_transaction(steps, subject.transactional_id)
+        return _transaction_ranker(steps, subject.transactional_id)
     if subject.partition is not None:
-        return _of_partition(subject.partition)
-    return _of_cluster
+        return _partition_ranker(subject.partition)
+    return _rank_cluster_step
 
 
-def _of_cluster(step: ClusterStep) -> int | None:
+def _rank_cluster_step(step: ClusterStep) -> int | None:
     """Rank leaders of the topics of clients, lost records, and what happened to brokers."""
     if step.partition is not None and step.partition.topic.startswith("__"):
         return 1 if _is_new_controller(step) else None
@@ -94,40 +96,44 @@ def _of_cluster(step: ClusterStep) -> int | None:
         return 0 if step.epoch != 0 else None  # omit the first leader of a new topic
     if step.kind in PROCESS_KINDS:
         return 1
-    return 2 if _is_cut_of_brokers(step) else None
+    return 2 if _isolates_brokers(step) else None
 
 
-def _of_partition(partition: TopicPartition) -> Rank:
+def _partition_ranker(partition: TopicPartition) -> Rank:
     def rank(step: ClusterStep) -> int | None:
         if step.partition == partition:
             kinds = ("elected", "isr", "missing", "truncated")
             return 0 if step.kind in kinds or _is_new_controller(step) else None
         if step.kind in PROCESS_KINDS:
             return 1
-        return 2 if _is_cut_of_brokers(step) else None
+        return 2 if _isolates_brokers(step) else None
 
     return rank
 
 
-def _of_group(steps: Sequence[ClusterStep], subject: Subject) -> Rank:
+def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> Rank:
     """Rank generations, commits, the group's coordinators, and the faults of all machines."""
-    places = {step.partition: None for step in steps if _is_of(step, "group", subject.group)}
+    offsets_partitions = {
+        step.partition: None
+        for step in steps
+        if _has_kind_and_name(step, "group", subject.group)
+    }
 
     def rank(step: ClusterStep) -> int | None:
         if step.kind in ("group", "offset"):
             if step.name != subject.group:
                 return None
             return 0 if step.kind == "group" or step.partition == subject.partition else None
-        if step.kind == "elected" and step.partition in places:
+        if step.kind == "elected" and step.partition in offsets_partitions:
             return 0 if step.epoch else None
         if step.kind in PROCESS_KINDS:
             return 1
-        return 1 if step.kind == "fault" and _is_of_process(step) else None
+        return 1 if step.kind == "fault" and _is_process_fault(step) else None
 
     return rank
 
 
-def _of_transaction(steps: Sequence[ClusterStep], transactional_id: str) -> Rank:
+def _transaction_ranker(steps: Sequence[ClusterStep], transactional_id: str) -> Rank:
     """Rank the states of the last transaction, and the faults of all machines meanwhile."""
     start_s = _transaction_start(steps, transactional_id)
 
@@ -140,7 +146,7 @@ def _of_transaction(steps: Sequence[ClusterStep], transactional_id: str) -> Rank
             return 1 if step.partition.topic == "__transaction_state" else None
         if step.kind in PROCESS_KINDS:
             return 1
-        return 2 if step.kind == "fault" and _is_of_process(step) else None
+        return 2 if step.kind == "fault" and _is_process_fault(step) else None
 
     return rank
 
@@ -159,7 +165,7 @@ def _transaction_start(
     return next((step.at_s for step in reversed(own) if step.text.startswith(_ENDED)), 0.0)
 
 
-def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
+def _outage_ranker(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
     """Rank the crash or halt that began each broker's outage, and the steps after it."""
     wanted: dict[int, int] = {}
     for broker in down:
@@ -168,7 +174,7 @@ def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
             for step in steps
             if step.broker == broker and (step.kind in PROCESS_KINDS or _is_lost_metadata(step))
         ]
-        first = _first_of_outage(own)
+        first = _outage_start_index(own)
         seen: dict[str, None] = {}
         for step in own[first:]:
             if step.kind != "restarted" and step.kind not in seen:
@@ -177,7 +183,7 @@ def _of_brokers(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
     return lambda step: wanted.get(id(step))
 
 
-def _first_of_outage(own: Sequence[ClusterStep]) -> int:
+def _outage_start_index(own: Sequence[ClusterStep]) -> int:
     """Return the index of the crash or halt after which a broker never worked again."""
     first = max(len(own) - 1, 0)
     index = len(own) - 1
@@ -200,7 +206,7 @@ class _OfRecord:
         self._partition = subject.partition
         self._offset = subject.offset
         self._in_group = subject.group is not None
-        own = [step for step in steps if self._is_own(step)]
+        own = [step for step in steps if self._concerns_record(step)]
         self._first_s = own[0].at_s if own else 0.0
         self._holders = {step.broker: None for step in own if step.kind in ("stored", "copied")}
         self._holders[subject.broker] = None
@@ -209,10 +215,10 @@ class _OfRecord:
             for step in own
             if step.kind == "stored" and step.name
         }
-        self._decisive = self._ends_that_matter(steps)
+        self._decisive = self._crashes_before_election_or_loss(steps)
         self._delivered = False
 
-    def _is_own(self, step: ClusterStep) -> bool:
+    def _concerns_record(self, step: ClusterStep) -> bool:
         return (
             step.partition == self._partition
             and step.kind not in ("offset", "group")
@@ -220,20 +226,20 @@ class _OfRecord:
             and step.concerns(self._offset)
         )
 
-    def _ends_that_matter(self, steps: Sequence[ClusterStep]) -> dict[int, None]:
+    def _crashes_before_election_or_loss(self, steps: Sequence[ClusterStep]) -> dict[int, None]:
         """Return the ids of the crashes and halts that preceded an election or a loss."""
         last: dict[BrokerId, ClusterStep] = {}
         leader: BrokerId = -1
-        found: dict[int, None] = {}
+        step_ids: dict[int, None] = {}
         for step in steps:
             if step.kind in _ENDS:
                 last[step.broker] = step
             elif step.partition == self._partition and step.kind in ("elected", "missing"):
                 lost = step.broker if step.kind == "missing" else leader
                 if lost in last:
-                    found[id(last[lost])] = None
+                    step_ids[id(last[lost])] = None
                 leader = step.broker if step.kind == "elected" else leader
-        return found
+        return step_ids
 
     def rank(self, step: ClusterStep) -> int | None:
         """Return the rank of a step. Call this method for all steps, in order."""
@@ -242,17 +248,19 @@ class _OfRecord:
             return 1 if start_s is not None and step.at_s >= start_s else None
         if step.at_s < self._first_s:
             return None
-        if self._is_own(step):
-            return self._own_rank(step)
+        if self._concerns_record(step):
+            return self._rank_record_step(step)
         if step.partition == self._partition:
             return {"elected": 0, "isr": 3}.get(step.kind)
         if step.kind in PROCESS_KINDS and step.broker in self._holders:
             return 1 if id(step) in self._decisive else 3
-        if self._in_group and _is_of_process(step):
+        if self._in_group and _is_process_fault(step):
             return 2
-        return 2 if _is_cut(step) and self._touches(step) else None
+        return (
+            2 if _is_network_cut_or_pause(step) and self._involves_record_holder(step) else None
+        )
 
-    def _own_rank(self, step: ClusterStep) -> int | None:
+    def _rank_record_step(self, step: ClusterStep) -> int | None:
         if step.kind == "stored":
             return -1  # the story begins here
         if step.kind == "delivered":
@@ -261,7 +269,7 @@ class _OfRecord:
             return 1 if first else None
         return 1 if step.kind in ("copied", "committed", "given") else 0
 
-    def _touches(self, step: ClusterStep) -> bool:
+    def _involves_record_holder(self, step: ClusterStep) -> bool:
         return any(broker in self._holders for broker in _brokers_in(step))
 
 
@@ -270,7 +278,7 @@ def _is_new_controller(step: ClusterStep) -> bool:
     return step.kind == "led" and _is_metadata(step) and step.epoch > 1
 
 
-def _is_of(step: ClusterStep, kind: str, name: str | None) -> bool:
+def _has_kind_and_name(step: ClusterStep, kind: str, name: str | None) -> bool:
     return step.kind == kind and step.name == name
 
 
@@ -282,21 +290,21 @@ def _is_lost_metadata(step: ClusterStep) -> bool:
     return step.kind == "missing" and _is_metadata(step)
 
 
-def _is_cut(step: ClusterStep) -> bool:
+def _is_network_cut_or_pause(step: ClusterStep) -> bool:
     return isinstance(step.fault, NetworkPartition | Pause)
 
 
-def _is_cut_of_brokers(step: ClusterStep) -> bool:
-    return _is_cut(step) and bool(_brokers_in(step))
+def _isolates_brokers(step: ClusterStep) -> bool:
+    return _is_network_cut_or_pause(step) and bool(_brokers_in(step))
 
 
-def _is_of_process(step: ClusterStep) -> bool:
+def _is_process_fault(step: ClusterStep) -> bool:
     return isinstance(step.fault, Crash | Pause | Restart)
 
 
 def _brokers_in(step: ClusterStep) -> list[int]:
     endpoints = () if step.fault is None else step.fault.endpoints
-    return [each for each in endpoints if isinstance(each, int)]
+    return [endpoint for endpoint in endpoints if isinstance(endpoint, int)]
 
 
 # --- lines -------------------------------------------------------------------------------------
@@ -310,35 +318,35 @@ class _Chosen(NamedTuple):
     copies: tuple[BrokerId, ...] = ()
 
 
-def _merged(
-    steps: Sequence[ClusterStep], rank: Rank, place: tuple[TopicPartition | None, Offset]
+def _rank_and_merge_steps(
+    steps: Sequence[ClusterStep], rank: Rank, position: tuple[TopicPartition | None, Offset]
 ) -> list[_Chosen]:
     """Return the ranked steps, and merge consecutive copies of the record into one step."""
-    found: list[_Chosen] = []
+    ranked: list[_Chosen] = []
     copied = -1
-    last = {step.text: id(step) for step in steps if _is_cut(step)}
+    last = {step.text: id(step) for step in steps if _is_network_cut_or_pause(step)}
     for step in steps:
         value = rank(step)
-        if value is None or (_is_cut(step) and last[step.text] != id(step)):
+        if value is None or (_is_network_cut_or_pause(step) and last[step.text] != id(step)):
             continue  # keep only the last of equal faults
-        if found and _is_repeated(found[-1].step, step):
+        if ranked and _is_repeated(ranked[-1].step, step):
             continue
-        if step.kind == "missing" and found and found[-1].step.kind == "restarted":
-            found.pop()  # the line for "missing" includes the restart
-        if step.kind in ("stored", "copied", "missing") and place[1] >= 0:
-            step = step._replace(start=place[1])
+        if step.kind == "missing" and ranked and ranked[-1].step.kind == "restarted":
+            ranked.pop()  # the line for "missing" includes the restart
+        if step.kind in ("stored", "copied", "missing") and position[1] >= 0:
+            step = step._replace(start=position[1])
         if step.kind == "copied" and copied >= 0:
-            known = found[copied]
+            known = ranked[copied]
             if step.broker not in known.copies:
-                found[copied] = known._replace(copies=(*known.copies, step.broker))
+                ranked[copied] = known._replace(copies=(*known.copies, step.broker))
             continue
         if step.kind == "copied":
-            copied = len(found)
+            copied = len(ranked)
         elif step.kind in ("stored", "truncated", "missing", "elected"):
             copied = -1
         copies = (step.broker,) if step.kind == "copied" else ()
-        found.append(_Chosen(value, step, copies))
-    return found
+        ranked.append(_Chosen(value, step, copies))
+    return ranked
 
 
 def _is_repeated(before: ClusterStep, step: ClusterStep) -> bool:
@@ -346,30 +354,30 @@ def _is_repeated(before: ClusterStep, step: ClusterStep) -> bool:
     return step.kind == "transaction" and before._replace(at_s=step.at_s) == step
 
 
-def _best(found: list[_Chosen], room: int) -> list[_Chosen]:
+def _top_ranked_steps(ranked: list[_Chosen], room: int) -> list[_Chosen]:
     """Return the most important steps in their order; within a rank, prefer the newest."""
-    order = sorted(range(len(found)), key=lambda index: (found[index].rank, -index))
-    return [found[index] for index in sorted(order[: max(room, 0)])]
+    order = sorted(range(len(ranked)), key=lambda index: (ranked[index].rank, -index))
+    return [ranked[index] for index in sorted(order[: max(room, 0)])]
 
 
-def _told(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> Story:
+def _describe_steps(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> Story:
     lines: Story = []
     stored = False
-    for each in chosen:
+    for entry in chosen:
         # A story that is not about one record names each record by partition and offset.
-        name = "it" if one_record else f"{each.step.partition}@{each.step.start}"
-        if each.step.kind == "stored":
+        name = "it" if one_record else f"{entry.step.partition}@{entry.step.start}"
+        if entry.step.kind == "stored":
             name = "another record" if stored else record
             stored = True
-        text = step_words(each.step, name, copies=each.copies)
-        lines.append((each.step.at_s, clip_text(text, _TEXT_MAX)))
+        text = describe_step(entry.step, name, copies=entry.copies)
+        lines.append((entry.step.at_s, clip_text(text, _TEXT_MAX)))
     return lines
 
 
 _NO_BROKER = -1
 
 
-def step_words(
+def describe_step(
     step: ClusterStep, record: str = "it", *, copies: Sequence[BrokerId] = ()
 ) -> str:
     """Return a step as a short sentence without a time.
@@ -397,7 +405,7 @@ def step_words(
         if step.partition is not None and step.partition.topic == CLUSTER_METADATA_TOPIC:
             lost = f"the metadata from offset {step.start} on"
         return f"broker {step.broker} was started again without {lost}{reason}"
-    return _elected(step) if step.fault is None else str(step.fault)
+    return _describe_leader_or_isr_change(step) if step.fault is None else str(step.fault)
 
 
 _OF_LEADERS = {
@@ -413,7 +421,7 @@ _OF_LEADERS = {
 }
 
 
-def _elected(step: ClusterStep) -> str:
+def _describe_leader_or_isr_change(step: ClusterStep) -> str:
     """Return the words for a new leader or another ISR."""
     partition = step.partition
     if partition is not None and partition.topic == CLUSTER_METADATA_TOPIC:

@@ -182,13 +182,17 @@ def verdict_sentence(name: str, text: str, subject: Subject) -> str:
             here.
     """
     sentence = SENTENCES.get(name)
-    said = text.splitlines()[0] if sentence is None else sentence.format(**_words(subject))
+    said = (
+        text.splitlines()[0]
+        if sentence is None
+        else sentence.format(**_placeholder_values(subject))
+    )
     anomaly = ANOMALIES.get(name)
     whole = said if anomaly is None else f"{anomaly}: {said}"
     return f"{whole[0].upper()}{whole[1:]} ({name})"
 
 
-def _words(subject: Subject) -> dict[str, str]:
+def _placeholder_values(subject: Subject) -> dict[str, str]:
     partition = subject.partition
     offset = subject.offset
     record = "a record" if partition is None else f"a record of {partition}"

@@ -78,12 +78,12 @@ class Operations:
         place, name = self.place(), f"app-{self.draws.randrange(3)}"
         servers = self.cluster.bootstrap_servers
         producer = OwnProducer(servers, name, [place.topic], self.draws, V2)
-        await producer.begin(60_000)
-        await producer.send(producer.make(place, [b"a", b"b"]))
+        await producer.init_producer_id(60_000)
+        await producer.send(producer.next_batch(place, [b"a", b"b"]))
         await producer.commit_offset(place, self.draws.randrange(9))
         if self.draws.random() < 0.7:
             await producer.end(committed=self.draws.random() < 0.7)
-            await producer.commit_outside(place, self.draws.randrange(9))
+            await producer.commit_offset_outside_transaction(place, self.draws.randrange(9))
         await producer.close()
 
     async def delete_records(self) -> None:

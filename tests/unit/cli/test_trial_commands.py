@@ -119,7 +119,7 @@ def test_trial_in_this_process_needs_no_worker(
 ) -> None:
     """`--in-process` runs in this process, and replays nothing."""
     quick.setattr(commands, "run_seeds", None)
-    quick.setattr(commands, "unlike_workers", lambda: "hashes are salted")
+    quick.setattr(commands, "hash_seed_warning", lambda: "hashes are salted")
     arguments = ["trial", "--seed", "7", "--mutate", "fails-on-sevens", "--in-process"]
     assert main(arguments) == 1
     printed = capsys.readouterr()

@@ -33,7 +33,7 @@ def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
         patches.set(producer.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE", 0)
 
 
-def mute_clients(loop: SimLoop) -> None:
+def mark_clients_closed(loop: SimLoop) -> None:
     """Mark the clients of a run that has ended as closed.
 
     The result of a run can refer to its clients, for example in a traceback. The clients would
@@ -46,12 +46,12 @@ def mute_clients(loop: SimLoop) -> None:
 
     kinds = (AIOKafkaConnection, AIOKafkaConsumer, AIOKafkaProducer)
     # `get_objects` omits objects from before the run, because they are frozen.
-    for each in gc.get_objects():
+    for client in gc.get_objects():
         # `isinstance` would run the code of proxies.
-        if issubclass(type(each), kinds) and getattr(each, "_loop", None) is loop:
+        if issubclass(type(client), kinds) and getattr(client, "_loop", None) is loop:
             # Clients check `_closed`, and connections check `_reader`.
-            each._closed = True
-            each._reader = None
+            client._closed = True
+            client._reader = None
 
 
 def _plug_timestamps(loop: SimLoop, patches: Patches) -> None:

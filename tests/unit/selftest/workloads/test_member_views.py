@@ -27,10 +27,10 @@ class World:
         model = ClusterModel()
         broker = SimpleNamespace(groups=SimpleNamespace(partition_for=lambda group_id: 0))
         model.brokers[1] = cast("Any", broker)
-        self.offsets = model.groups.of(0)
+        self.offsets = model.groups.for_partition(0)
         for member_id in "ab":
             value = StoredAssignment(1, 0, 0, {}, {})
-            self.offsets.consumers.fold(CurrentAssignment("g", member_id, value))
+            self.offsets.consumers.apply_record(CurrentAssignment("g", member_id, value))
         simulation = SimpleNamespace(
             invariants=SimpleNamespace(model=model),
             host=lambda name: SimpleNamespace(up=name not in self.down),
@@ -59,7 +59,7 @@ def test_partition_may_be_taken_once_its_owner_revokes_it_or_is_gone(way: str) -
         case "down":
             world.down.append("a")
         case "put out":
-            world.offsets.consumers.fold(CurrentAssignment("g", "a", None))
+            world.offsets.consumers.apply_record(CurrentAssignment("g", "a", None))
         case _:
             world.offsets.may_have_lost = True
     world.views.take("b", "b", [PLACE])
@@ -70,7 +70,7 @@ def test_evicted_member_is_exempt_from_the_ownership_check() -> None:
     """It was paused, and takes what it was granted before; its commits are fenced."""
     world = World()
     world.views.take("a", "a", [PLACE])
-    world.offsets.consumers.fold(CurrentAssignment("g", "b", None))
+    world.offsets.consumers.apply_record(CurrentAssignment("g", "b", None))
     world.views.take("b", "b", [PLACE])
     assert world.wrong == []
 

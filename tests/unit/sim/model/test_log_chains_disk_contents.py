@@ -6,7 +6,7 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import Batch, stamp
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.sim.model.log_chains import sound_ends
+from minikafka.sim.model.log_chains import intact_end_offsets
 
 
 def batch(base_offset: int) -> Batch:
@@ -35,19 +35,19 @@ def disk() -> Disk:
 
 
 def test_intact_log_ends_after_its_last_batch() -> None:
-    assert sound_ends(disk()) == {"t-0": 4}
+    assert intact_end_offsets(disk()) == {"t-0": 4}
 
 
 def test_valid_log_ends_before_a_torn_batch() -> None:
     storage = disk()
     storage.truncate(f"t-0/{0:020}.log", storage.size(f"t-0/{0:020}.log") - 1)
-    assert sound_ends(storage) == {"t-0": 1}
+    assert intact_end_offsets(storage) == {"t-0": 1}
 
 
 def test_valid_log_ends_before_a_missing_segment() -> None:
     storage = disk()
     storage.append(f"t-0/{5:020}.log", batch(5).view)
-    assert sound_ends(storage) == {"t-0": 4}
+    assert intact_end_offsets(storage) == {"t-0": 4}
 
 
 def test_valid_log_ends_before_a_batch_with_a_bad_checksum() -> None:
@@ -58,4 +58,4 @@ def test_valid_log_ends_before_a_batch_with_a_bad_checksum() -> None:
     data[-1] ^= 1
     storage.truncate(f"t-0/{2:020}.log", 0)
     storage.append(f"t-0/{2:020}.log", bytes(data))
-    assert sound_ends(storage) == {"t-0": 3}
+    assert intact_end_offsets(storage) == {"t-0": 3}

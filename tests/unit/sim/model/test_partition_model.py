@@ -43,25 +43,30 @@ def test_same_batch_after_a_different_prefix_has_a_different_hash() -> None:
 
 def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
     log = chain(batch(0), batch(1, 3), batch(4))
-    assert [entry.base_offset for entry in log.cut(2)] == [1, 4]
+    assert [entry.base_offset for entry in log.truncate(2)] == [1, 4]
     assert log.end == 1
 
 
 def test_truncation_does_not_report_batches_already_removed_by_compaction() -> None:
     log = chain(batch(0), batch(1), batch(2))
-    log.thin(0, 2, [1])
-    assert [entry.base_offset for entry in log.cut(0)] == [1, 2]
-    log.take(chain(batch(0), batch(1)).entries)
-    assert [entry.base_offset for entry in log.cut(0)] == [1]
+    log.mark_compacted(0, 2, [1])
+    assert [entry.base_offset for entry in log.truncate(0)] == [1, 2]
+    log.extend(chain(batch(0), batch(1)).entries)
+    assert [entry.base_offset for entry in log.truncate(0)] == [1]
 
 
 def test_reopened_compacted_log_is_matched_to_its_history_before_the_crash() -> None:
     expected = PartitionModel("t-0", internal=False, compacted_below=2)
     old, found = chain(batch(0), batch(1), batch(2)), chain()
-    assert [entry.base_offset for entry in expected.followed(found, batch(1), old)] == [0, 1]
-    assert [entry.base_offset for entry in expected.followed(found, batch(2), old)] == [2]
+    assert [entry.base_offset for entry in expected.append_to_chain(found, batch(1), old)] == [
+        0,
+        1,
+    ]
+    assert [entry.base_offset for entry in expected.append_to_chain(found, batch(2), old)] == [
+        2
+    ]
     assert found.entries == old.entries
-    assert [entry.base_offset for entry in expected.followed(chain(), batch(1))] == [1]
+    assert [entry.base_offset for entry in expected.append_to_chain(chain(), batch(1))] == [1]
 
 
 @pytest.mark.parametrize("compacted_below", [3, 4])
@@ -70,7 +75,7 @@ def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_belo
     whole, rest = chain(batch(0), batch(1, 2), batch(3)), Chain(cast("Any", None), root=2)
     expected = PartitionModel("t-0", internal=False, compacted_below=compacted_below)
     expected.committed = list(whole.entries)
-    assert expected.followed(rest, batch(3)) == whole.entries[1:]
+    assert expected.append_to_chain(rest, batch(3)) == whole.entries[1:]
 
 
 def test_entry_is_found_by_any_offset_in_it() -> None:
@@ -96,7 +101,7 @@ def test_permitted_loss_removes_committed_and_consumed_offsets_from_the_model() 
     log = chain(batch(0), batch(1), batch(2))
     expected.committed = list(log.entries)
     expected.exposed = {entry.base_offset: entry.prefix_hash for entry in log.entries}
-    assert expected.forget_lacking(chain(batch(0)), epoch=7) == 2
+    assert expected.drop_lost_commits(chain(batch(0)), epoch=7) == 2
     assert expected.true_watermark == 1
     assert list(expected.exposed) == [0]
     assert expected.permitted_losses == 2
@@ -108,7 +113,7 @@ def test_deposed_leaders_commits_count_as_lost_unless_the_current_log_has_them()
     one, other = chain(batch(0), batch(1)), chain(batch(0), batch(1, epoch=2, value=b"w"))
     expected = PartitionModel("t-0", internal=False)
     expected.committed = list(other.entries)
-    expected.lost_late(one.entries)
+    expected.permit_deposed_leader_losses(one.entries)
     assert (expected.permitted_losses, expected.may_have_lost) == (1, True)
-    expected.lost_late(other.entries)
+    expected.permit_deposed_leader_losses(other.entries)
     assert expected.permitted_losses == 1

@@ -9,7 +9,7 @@ from typing import Any
 from minikafka import sim
 from minikafka.faults import Crash, NetworkPartition, Restart
 from minikafka.selftest.faults.quorum import changed_voters
-from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, recording
+from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, record_faults
 from minikafka.sim.scenario import Result, run
 
 
@@ -24,7 +24,7 @@ def result(*kinds: Callable[..., Any], until: float = 3.0) -> Result:
 
 def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[RecordedKind]:
     """Return the faults of such a run, which must be the same run."""
-    with recording(whole=lambda _: whole) as faults:
+    with record_faults(whole=lambda _: whole) as faults:
         found = result(*kinds)
     assert found.error is None
     assert found.hash == result(*kinds).hash
@@ -57,7 +57,7 @@ def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
 
 
 def test_replaying_recorded_faults_takes_the_same_virtual_time() -> None:
-    with recording(whole=lambda _: False) as faults:
+    with record_faults(whole=lambda _: False) as faults:
         original = result(sim.kill, sim.slow_link, sim.disk_error, until=8)
 
     async def scenario(s: sim.Simulation) -> None:

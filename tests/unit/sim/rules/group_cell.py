@@ -56,7 +56,7 @@ class GroupCell:
         """Let the rules look at a command that was not refused."""
         event = CommandEvent(1, self._groups(), self.offsets, command, now.ms, True)
         self._run("commanded", event)
-        self.offsets.commanded(command, self.desk.coordinator.groups(), now.ms)
+        self.offsets.record_command(command, self.desk.coordinator.groups(), now.ms)
 
     def look(
         self, decision: Decision[Any] | None = None, answer: Deferred[Any] | None = None
@@ -103,7 +103,7 @@ class GroupCell:
         """Take over what the log has of consumer groups and streams groups, all of it committed."""
         for record in self.desk.log[self._folded :]:
             if isinstance(record, ConsumerRecord | StreamsRecord):
-                self.offsets.consumers.fold(record)
+                self.offsets.consumers.apply_record(record)
         self._folded = len(self.desk.log)
 
     def _groups(self) -> Any:

@@ -41,7 +41,7 @@ def test_acknowledged_record_missing_on_an_isr_member_breaks_r11() -> None:
 
         def forget(answer: Answer) -> None:
             if answer.api_key == ApiKey.PRODUCE:
-                expected(s).chains[follower].cut(0)
+                expected(s).chains[follower].truncate(0)
 
         s.invariants.hooks["answered"].insert(0, ("none", forget))
         await s.cluster.client().produce("t", 0, [b"y"])

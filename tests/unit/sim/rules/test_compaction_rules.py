@@ -8,7 +8,11 @@ from typing import Any, cast
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch_builder import keep_records
 from minikafka.core.records.record_parser import decode_records
-from minikafka.sim.model.compacted_records import gone, misses, newest_values
+from minikafka.sim.model.compacted_records import (
+    lacks_any_offset,
+    newest_values,
+    removed_newest_records,
+)
 from minikafka.sim.model.log_chains import Chain
 from minikafka.sim.rules.invariants import REGISTERED, CompactedLog
 from tests.unit.core.log.test_compaction import compacted_log, put
@@ -85,9 +89,9 @@ def test_compaction_changing_batches_outside_its_segments_breaks_s4() -> None:
     assert log.replace([source], [])
     clock = cast("Any", SimpleNamespace(wall_ms=lambda: 0))
     event = CompactedLog(1, log, [source], [], clock, chain)
-    chain.thin(0, source.next_offset, ())
+    chain.mark_compacted(0, source.next_offset, ())
     assert broken(event) == []
-    chain.thin(0, log.log_end_offset, ())
+    chain.mark_compacted(0, log.log_end_offset, ())
     assert broken(event) == ["S4"]
 
 
@@ -98,8 +102,8 @@ def test_removed_tombstone_is_missed_only_by_a_reader_that_skips_its_offset() ->
     put(log, ("b", "1"))
     source, batches = log.segments[1], list(log.batches())
     log.replace([source], [])
-    forgotten = [record.offset for _, record in gone(log, [source])]
+    forgotten = [record.offset for _, record in removed_newest_records(log, [source])]
     assert forgotten == [1]
-    assert misses(forgotten, batches[2:], 1, 3)
-    assert not misses(forgotten, batches[1:], 1, 3)
-    assert not misses(forgotten, batches[2:], 2, 3)
+    assert lacks_any_offset(forgotten, batches[2:], 1, 3)
+    assert not lacks_any_offset(forgotten, batches[1:], 1, 3)
+    assert not lacks_any_offset(forgotten, batches[2:], 2, 3)

@@ -23,7 +23,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.sim.model.log_chains import Chain
-from minikafka.sim.model.metadata_history import Recorded, note_election
+from minikafka.sim.model.metadata_history import Recorded, record_unclean_election
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER, ClusterModel, PartitionModel
 from minikafka.sim.rules import controller_rules  # noqa: F401 - registers the rules
 from minikafka.sim.rules.invariants import REGISTERED, Replica
@@ -212,10 +212,10 @@ def test_unclean_election_counts_even_if_its_leader_is_removed_immediately() -> 
     )
     gone = change(state(2, (2,)), NO_LEADER, (), elr=(2,), unclean=True, model=model)
     for recorded in (elected, gone):
-        note_election(recorded)
+        record_unclean_election(recorded)
     assert (partition.unclean_count, partition.unclean_epoch) == (1, 6)
     clean = change(state(1, (1, 2)), 2, (2,), unclean=True, model=model)
-    note_election(clean)
+    record_unclean_election(clean)
     assert partition.unclean_count == 1
 
 
@@ -337,10 +337,10 @@ def test_start_counts_as_unclean_only_after_an_unclean_shutdown() -> None:
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     partition.chains[1] = Chain(cast("Any", None), 7)
     lives = [UUID(int=number) for number in range(4)]
-    model.started(1, lives[0])
-    model.stopped(1)
-    model.started(1, lives[1])
+    model.record_start(1, lives[0])
+    model.record_clean_shutdown(1)
+    model.record_start(1, lives[1])
     assert partition.unclean == {}
-    model.started(1, lives[2])
+    model.record_start(1, lives[2])
     assert partition.unclean == {1: 7}
     assert [model.unclean_starts[life] for life in lives[:3]] == [False, False, True]

@@ -17,10 +17,10 @@ from minikafka.selftest.trial import Trial, drawn_trial
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
-    storm,
-    unmet,
-    unrepaired,
-    wrong_replicas,
+    check_disks_repaired,
+    check_idle_callback_rate,
+    check_replicas_equal,
+    first_unmet_rule,
 )
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -65,7 +65,7 @@ def change(s: Simulation, **fields: Any) -> None:
 
 def test_healthy_cluster_meets_all_convergence_conditions() -> None:
     async def scenario(s: Simulation) -> Any:
-        return unmet(s), wrong_replicas(s)
+        return first_unmet_rule(s), check_replicas_equal(s)
 
     assert found(scenario) == (None, None)
 
@@ -73,9 +73,9 @@ def test_healthy_cluster_meets_all_convergence_conditions() -> None:
 def test_crashed_broker_that_is_expected_to_be_up_breaks_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
-        at_once = name(unmet(s, [1, 3]))
+        at_once = name(first_unmet_rule(s, [1, 3]))
         await s.sleep(8)
-        seen = name(unmet(s)), at_once, unmet(s, [1, 3])
+        seen = name(first_unmet_rule(s)), at_once, first_unmet_rule(s, [1, 3])
         s.broker(2).restart()
         return seen
 
@@ -86,9 +86,9 @@ def test_restarted_broker_that_has_not_registered_again_breaks_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
         s.broker(2).restart()
-        at_once = name(unmet(s))
+        at_once = name(first_unmet_rule(s))
         await s.until(lambda: s.broker(2).running)
-        booted = name(unmet(s))
+        booted = name(first_unmet_rule(s))
         await s.converged()
         return at_once, booted
 
@@ -100,7 +100,7 @@ def test_new_controller_breaks_l1_for_a_while() -> None:
 
     async def scenario(s: Simulation) -> Any:
         s.invariants.model.controller_since_ms = int(s.now * 1000)
-        return name(unmet(s))
+        return name(first_unmet_rule(s))
 
     assert found(scenario) == "L1"
 
@@ -110,7 +110,7 @@ def _changed(**fields: Any) -> str | None:
 
     async def scenario(s: Simulation) -> Any:
         change(s, **fields)
-        return name(unmet(s))
+        return name(first_unmet_rule(s))
 
     unmet_rule: str | None = found(scenario)
     return unmet_rule
@@ -132,7 +132,7 @@ def test_partition_may_be_leaderless_while_its_last_isr_member_is_down() -> None
     async def scenario(s: Simulation) -> Any:
         change(s, leader=-1, isr=(2,))
         s.broker(2).crash("kill")
-        seen = unmet(s, [1, 3])
+        seen = first_unmet_rule(s, [1, 3])
         s.broker(2).restart()
         return seen
 
@@ -146,11 +146,11 @@ def test_replicas_with_different_bytes_or_epoch_caches_break_r21() -> None:
         sound, changed = batches[0], bytearray(batches[0].view)
         changed[-1] ^= 1
         batches[0] = type(sound)(memoryview(changed))
-        bytes_differ = name(wrong_replicas(s))
+        bytes_differ = name(check_replicas_equal(s))
         batches[0] = sound
         log.epochs.clear()
         log.epochs.assign(5, 0)
-        return bytes_differ, name(wrong_replicas(s))
+        return bytes_differ, name(check_replicas_equal(s))
 
     assert found(scenario) == ("R21", "R21")
 
@@ -167,7 +167,7 @@ def test_compacted_replicas_may_start_at_different_offsets() -> None:
         follower = min(s.cluster.isr("c", 0) - {s.cluster.leader("c", 0)})
         log = s.invariants.model.brokers[follower].replicas.partition(("c", 0)).log
         log.advance_log_start(1)
-        return wrong_replicas(s)
+        return check_replicas_equal(s)
 
     assert found(scenario) is None
 
@@ -185,9 +185,9 @@ def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
         log.roll()
         assert log.replace(log.segments[:1], [])
         s.invariants.model.partition(log).unclean_count = 1  # an election without a loss
-        before = name(wrong_replicas(s))
+        before = name(check_replicas_equal(s))
         s.invariants.model.partition(log).permitted_losses = 1
-        return before, wrong_replicas(s)
+        return before, check_replicas_equal(s)
 
     assert found(scenario) == ("R21", None)
 
@@ -199,9 +199,9 @@ def test_replicas_with_different_producer_state_break_r21() -> None:
         client = s.cluster.client()
         await client.produce("t", 0, [b"x"], producer_id=1, producer_epoch=0, base_sequence=0)
         await s.converged()
-        same = wrong_replicas(s)
+        same = check_replicas_equal(s)
         hosted(s, 2).log.producers.clear()
-        return same, name(wrong_replicas(s))
+        return same, name(check_replicas_equal(s))
 
     assert found(scenario) == (None, "R21")
 
@@ -210,7 +210,7 @@ def test_committed_record_on_no_disk_breaks_r20() -> None:
     async def scenario(s: Simulation) -> Any:
         expected = s.invariants.model.partition(hosted(s, 1).log)
         expected.committed.append(Entry(1, 2, 0, 4711))
-        seen = name(wrong_replicas(s))
+        seen = name(check_replicas_equal(s))
         expected.committed.pop()
         return seen
 
@@ -221,7 +221,9 @@ def test_busy_loop_in_an_idle_cluster_breaks_l9() -> None:
     async def scenario(s: Simulation) -> Any:
         before = s.loop.steps
         await s.sleep(2)
-        return storm(s, s.loop.steps - before, 2), storm(s, 2 * 3 * STEPS_PER_S_MAX + 1, 2)
+        return check_idle_callback_rate(s, s.loop.steps - before, 2), check_idle_callback_rate(
+            s, 2 * 3 * STEPS_PER_S_MAX + 1, 2
+        )
 
     calm, busy = found(scenario)
     assert calm is None
@@ -241,9 +243,11 @@ def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
         follower.disk.rot("t-0/00000000000000000000.log", 900, 0)
         follower.restart()
         await s.until(lambda: follower.running)
-        assert unrepaired(s) == f"broker {follower.id} has not repaired t-0/{0:020}.log"
+        assert (
+            check_disks_repaired(s) == f"broker {follower.id} has not repaired t-0/{0:020}.log"
+        )
         await s.sleep(5)
-        assert (unrepaired(s), follower.host.incarnation.number) == (None, 2)
+        assert (check_disks_repaired(s), follower.host.incarnation.number) == (None, 2)
 
     config = {"log.memory.max.bytes": 2000}
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
@@ -270,7 +274,7 @@ def test_trial_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
                 living.log.all_bytes()
 
         await Trial(s, profile, shape, 60).run(strike, 1, changes_voters=False)
-        assert (unrepaired(s), follower.host.incarnation.number) == (None, 1)
+        assert (check_disks_repaired(s), follower.host.incarnation.number) == (None, 1)
 
     result = run(scenario, seed=1, topics={"t": 1}, config={"log.memory.max.bytes": 2000})
     assert result.error is None, result.text()

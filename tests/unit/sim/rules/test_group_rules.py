@@ -216,6 +216,6 @@ def test_waiting_for_sync_group_beyond_the_rebalance_timeout_breaks_l7() -> None
 def test_only_the_latest_coordinator_is_checked() -> None:
     """A deposed coordinator is ignored, because it cannot commit anything."""
     offsets = GroupCell().offsets
-    assert offsets.enter("new", 5)
-    assert not offsets.enter("old", 4)
+    assert offsets.register_coordinator("new", 5)
+    assert not offsets.register_coordinator("old", 4)
     assert offsets.tenure == "new"

@@ -34,10 +34,10 @@ def test_response_runs_its_api_specific_and_generic_checks_in_order() -> None:
     try:
         invariants.add("X1", "answered", only_votes)
         invariants.add("X2", "answered", note("all"))
-        invariants.look_at(answer(ApiKey.FETCH))
-        invariants.look_at(answer(ApiKey.VOTE))
+        invariants.check_response(answer(ApiKey.FETCH))
+        invariants.check_response(answer(ApiKey.VOTE))
         invariants.hooks["answered"].insert(0, ("X3", note("late")))
-        invariants.look_at(answer(ApiKey.FETCH))
+        invariants.check_response(answer(ApiKey.FETCH))
     finally:
         del ABOUT[only_votes]
     fetch, vote = ApiKey.FETCH, ApiKey.VOTE

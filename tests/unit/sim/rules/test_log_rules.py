@@ -143,7 +143,7 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
     full = world.log(1, batch(0), batch(1))
     world.log(2, batch(0))
     expected = world.expected
-    expected.note_promise(0, min_isr)
+    expected.record_min_isr(0, min_isr)
     expected.committed = list(full.entries)
     expected.losses[2] = Loss(2, 1)
     expected.unclean = {member: 1 if member == 3 else 2 for member in failed}
@@ -184,7 +184,7 @@ def test_unclean_election_permits_the_loss_of_the_first_segment(
     world, event = lost(reason)
     first, last = world.expected.committed
     event.chain.restart(1, first.prefix_hash)
-    event.chain.take([last])
+    event.chain.extend([last])
     world.expected.losses[2] = Loss(2, 0, 2)
     assert wrong("led", event) == []
     assert [world.expected.may_have_lost_at(offset) for offset in (0, 1)] == [permitted, False]
@@ -194,7 +194,7 @@ def test_failures_needed_to_permit_a_loss_are_capped_by_the_replica_count() -> N
     """A partition that was moved to fewer brokers outlives fewer failures from then on."""
     world, event = lost(LAST_KNOWN_LEADER, 3, 1, 2)
     assert wrong("led", event) == ["R3"]
-    world.expected.cap_promises(2)
+    world.expected.cap_min_isr(2)
     assert wrong("led", event) == []
 
 

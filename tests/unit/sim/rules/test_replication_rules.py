@@ -242,7 +242,7 @@ def test_isr_shrink_before_the_max_lag_time_breaks_r10() -> None:
 def test_follower_kept_in_the_isr_beyond_the_max_lag_time_breaks_r10() -> None:
     """A follower that fetches but does not catch up in time must leave the ISR (KIP-16)."""
     world = World()
-    world.expected.chains[3].cut(2)
+    world.expected.chains[3].truncate(2)
     world.leader.progress[3].log_end_offset = 2
     assert world.considered(now_ms=0) == []
     assert world.considered(now_ms=LAG_MAX_MS) == []

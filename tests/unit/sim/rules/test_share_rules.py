@@ -85,7 +85,7 @@ class ShareCell:
 
     def say(self, member_id: str, offset: int, kind: int, *, written: bool = True) -> None:
         """Let a member acknowledge a record, and have it written down."""
-        self.model.shares.spoke(KEY, [offset])
+        self.model.shares.release_leases(KEY, [offset])
         said = [AcknowledgementBatch(offset, offset, (kind,))]
         transition = self.share.acknowledge(member_id, said)
         self.share.complete_transition(transition, ok=True)
@@ -104,7 +104,7 @@ class ShareCell:
 
     def fold(self, record: ShareRecord) -> None:
         """Let a record be committed."""
-        self.model.shares._fold(record)
+        self.model.shares._apply_record(record)
 
     def written(self) -> None:
         """Check a WriteShareGroupState response."""
@@ -247,7 +247,7 @@ def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_lead
     cell.share.expire(LOCK_MS)
     match way:
         case "spoke":
-            cell.model.shares.spoke(KEY, [0])
+            cell.model.shares.release_leases(KEY, [0])
         case "session":
             cell.sessions["a"] = SimpleNamespace(epoch=2)
         case _:
@@ -294,7 +294,7 @@ def test_delivery_count_not_incremented_or_over_the_limit_breaks_g13() -> None:
     cell.give("a", 0, 0)
     assert cell.wrong == ["G13"]
     cell.give("a", 1, 1)
-    cell.model.shares.of(KEY).holds.clear()
+    cell.model.shares.for_key(KEY).holds.clear()
     cell.told("a", [(1, 1, LIMIT + 1)])
     assert cell.wrong == ["G13", "G13"]
 
@@ -305,7 +305,7 @@ def test_group_may_have_a_higher_delivery_limit(count: int, wrong: list[str]) ->
     cell = ShareCell()
     cell.configs[GROUP_RESOURCE, "g"] = {"share.delivery.count.limit": str(LIMIT + 1)}
     cell.give("a", 0, 0)
-    cell.model.shares.of(KEY).holds.clear()
+    cell.model.shares.for_key(KEY).holds.clear()
     cell.told("a", [(0, 0, count)])
     assert cell.wrong == wrong
 
@@ -335,7 +335,7 @@ def test_regressing_share_partition_state_breaks_g14(record: ShareRecord) -> Non
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))
-    cell.model.shares.of(KEY).told[6] = "a has said is done"
+    cell.model.shares.for_key(KEY).told[6] = "a has said is done"
     cell.written()
     assert cell.wrong == []
     cell.fold(record)

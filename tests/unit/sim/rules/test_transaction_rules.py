@@ -235,7 +235,7 @@ def test_returning_an_uncommitted_producer_id_and_epoch_breaks_t10() -> None:
         response = {"error_code": 0, "producer_id": 1, "producer_epoch": 3}
         broker, model = s.invariants.model.brokers[1], s.invariants.model
         key = ApiKey.INIT_PRODUCER_ID
-        s.invariants.look_at(Answer(broker, model, key, 4, request, response, False))
+        s.invariants.check_response(Answer(broker, model, key, 4, request, response, False))
         await s.sleep(0.1)
 
     assert broken(scenario) == "T10"

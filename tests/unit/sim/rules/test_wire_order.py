@@ -80,12 +80,12 @@ def violations(requests: bytes, answers: bytes, cuts: tuple[int, ...] = ()) -> l
     """Return the violations found when the bytes are written in chunks of these sizes."""
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(f"{name} {text}"), ports=(PORT,))
-    order.connected(3, PORT)
+    order.on_connect(3, PORT)
     for side, data in enumerate((requests, answers)):
         start = number = 0
         while start < len(data):
             size = cuts[number % len(cuts)] if cuts else len(data)
-            order.wrote(3, side, data[start : start + size])
+            order.on_write(3, side, data[start : start + size])
             start += size
             number += 1
     return found
@@ -198,34 +198,34 @@ def test_response_order_is_tracked_per_connection() -> None:
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(text), ports=(80, PORT))
     for connection in (1, 2):
-        order.connected(connection, PORT)
-        order.wrote(connection, 0, metadata(connection)[:9])
+        order.on_connect(connection, PORT)
+        order.on_write(connection, 0, metadata(connection)[:9])
     for connection in (2, 1):
-        order.wrote(connection, 0, metadata(connection)[9:])
-        order.wrote(connection, 1, described(connection))
+        order.on_write(connection, 0, metadata(connection)[9:])
+        order.on_write(connection, 1, described(connection))
     assert found == []
 
 
 def test_connections_to_non_kafka_ports_are_not_checked() -> None:
     found: list[str] = []
     order = WireOrder(lambda name, text: found.append(name), ports=(PORT,))
-    order.connected(4, 80)
-    order.wrote(4, 1, described(1))
-    order.wrote(5, 1, described(1))
+    order.on_connect(4, 80)
+    order.on_write(4, 1, described(1))
+    order.on_write(5, 1, described(1))
     assert found == []
 
 
 def test_large_frame_body_is_skipped_quickly() -> None:
     """Bytes behind the head are counted: neither joined nor copied at each write."""
     order = WireOrder(lambda name, text: None, ports=(PORT,))
-    order.connected(1, PORT)
+    order.on_connect(1, PORT)
     frame = produce(1, -1, size=50_000_000)
-    order.wrote(1, 0, frame[:5])
+    order.on_write(1, 0, frame[:5])
     chunk = frame[5 : 5 + 1_000]
 
     def write() -> None:
         for _ in range(50_000):
-            order.wrote(1, 0, chunk)
+            order.on_write(1, 0, chunk)
 
     assert worked(write)[0] < 1  # copying what has come each time takes minutes
 

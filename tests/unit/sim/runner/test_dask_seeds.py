@@ -133,9 +133,9 @@ def test_each_checkout_runs_its_own_code(
             f"def run(seed, trace_file=None): return Report(seed, text={name!r})\n"
         )
         before = list(sys.path)
-        path = [str(tmp_path / name), *dask_seeds._own_path()]
+        path = [str(tmp_path / name), *dask_seeds._caller_import_paths()]
         with monkeypatch.context() as patch:
-            patch.setattr(dask_seeds, "_own_path", lambda path=path: path)
+            patch.setattr(dask_seeds, "_caller_import_paths", lambda path=path: path)
             (report,) = run_seeds_on_dask(Job("same_name:run"), [0], scheduler)
         assert (report.text, sys.path) == (name, before)
 

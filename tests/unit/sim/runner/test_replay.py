@@ -83,7 +83,7 @@ def test_timed_out_run_is_not_replayed() -> None:
 def test_in_process_note_mentions_pythonhashseed_only_if_hashes_are_salted(
     hash_seed: str,
 ) -> None:
-    code = "from minikafka.sim.runner.replay import not_replayed; print(not_replayed())"
+    code = "from minikafka.sim.runner.replay import not_replayed_message; print(not_replayed_message())"
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed, "PYTHONPATH": str(ROOT)}
     done = subprocess.run(
         [sys.executable, "-c", code],
