@@ -1,4 +1,4 @@
-"""Axes with round numbers, and the text of numbers and durations."""
+"""Chooses chart axes with round ticks, and formats numbers and durations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _LONG_STEPS_S = (30, 60, 120, 300, 600, 900, 1800, 3600)
 
 @dataclass(frozen=True, slots=True)
 class Axis:
-    """A range of values, and the values that get a number."""
+    """The range of a chart axis and its labelled ticks."""
 
     low: float
     high: float

@@ -20,7 +20,7 @@ from minikafka.system import (
 )
 
 DRAIN_S = 1.0
-"""The wait for the last lines of killed processes."""
+"""Seconds to wait for the last output of killed processes."""
 
 _TAIL_BYTES = 4_000
 _COLOURS = re.compile(r"\x1b\[[0-9;]*m")
@@ -38,7 +38,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         may_detach: True if the command may start a server that detaches. It then starts slower.
 
     Attributes:
-        tail: the end of the file, after the end of the first process.
+        tail: the last output in that file, available after the first process exits.
     """
 
     start_error: Callable[[str], Exception] = OSError
@@ -99,7 +99,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         self.family.add(self._transport.get_pid())
 
     def pipe_data_received(self, fd: int, data: bytes | str) -> None:
-        """Pass each whole line on."""
+        """Pass each complete line to `on_line`."""
         assert isinstance(data, bytes)
         *lines, self._rests[fd] = (self._rests[fd] + data).split(b"\n")
         if len(self._rests[fd]) > self.line_bytes_max:
@@ -112,14 +112,14 @@ class ChildProcess(asyncio.SubprocessProtocol):
             self._error = self._error or error
 
     def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
-        """Pass the last line on, which may have no end."""
+        """Pass the last line to `on_line`, even if it lacks a newline."""
         if self._rests.get(fd):
             self.pipe_data_received(fd, b"\n")
         self._rests.pop(fd, None)
         self._finish_if_exited_and_drained()
 
     def process_exited(self) -> None:
-        """Keep the end of the file."""
+        """Store the end of the redirected output in `tail`."""
         with self._file as file:
             file.seek(max(0, file.seek(0, os.SEEK_END) - _TAIL_BYTES))
             self.tail = file.read().decode(errors="replace").strip()
@@ -153,7 +153,10 @@ class ChildProcess(asyncio.SubprocessProtocol):
         """Write a line to the standard input if that is open. None closes it."""
         pipe = self._transport and self._transport.get_pipe_transport(0)
         if pipe is not None and not pipe.is_closing():
-            pipe.close() if line is None else pipe.write(line + b"\n")  # type: ignore[attr-defined]
+            if line is None:
+                pipe.close()
+            else:
+                pipe.write(line + b"\n")  # type: ignore[attr-defined]
 
     def ask_to_end(self) -> None:
         """Send SIGTERM."""

@@ -74,7 +74,7 @@ def _escape_text(text: str) -> str:
 
 
 def join_markup(parts: Iterable[str]) -> Markup:
-    """Return markup and text in sequence."""
+    """Concatenate the parts, and escape those that are not `Markup`."""
     return Markup("".join(p if isinstance(p, Markup) else _escape_text(p) for p in parts))
 
 
@@ -136,5 +136,5 @@ def table(titles: Sequence[str], lines: Iterable[Sequence[str]], *text_columns: 
 
 
 def collapsible(title: str, *content: Markup) -> Markup:
-    """Return content that a click on its title opens."""
+    """Return a `<details>` element, which shows its content when the title is clicked."""
     return element("details", "", element("summary", "", title), *content)

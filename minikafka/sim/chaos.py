@@ -1,4 +1,4 @@
-"""The public kinds of faults for `Simulation.chaos`. Each starts, lasts a while, and ends.
+"""The kinds of temporary faults that `Simulation.chaos` can inject.
 
 A kind takes the simulation and the random generator of its `chaos` call. Durations are virtual
 seconds. docs/reference-simulation.md lists all kinds.
@@ -123,7 +123,7 @@ async def controlled_restart(simulation: Simulation, draws: Random) -> None:
 
 
 async def power_loss(simulation: Simulation, draws: Random) -> None:
-    """Cut the power of a broker's machine: it loses unflushed data, and peers get no reset."""
+    """Cut a broker's power: it loses unflushed data, and its peers receive no TCP reset."""
     await crash_for_a_while(
         simulation, draws, pick_broker_to_take_down(simulation, draws), "power"
     )

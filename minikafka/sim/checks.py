@@ -25,7 +25,7 @@ UserCheck: TypeAlias = "Callable[[Simulation], str | None]"
 def no_acked_lost(simulation: Simulation) -> str | None:
     """Check that each record acknowledged with acks=all is readable at its offset.
 
-    Compacted topics are left out, because compaction removes records.
+    Compacted topics are skipped, because compaction removes records.
     """
     for topic in _topic_names(simulation):
         if image_of(simulation.cluster).topic_config(topic).compacted:
@@ -69,8 +69,8 @@ def no_duplicates(simulation: Simulation) -> str | None:
 def offsets_monotonic(simulation: Simulation) -> str | None:
     """Check that offsets have no gaps, and that no offset was acknowledged for two records.
 
-    Gaps are allowed in compacted topics and for transaction markers, and where a user has given
-    up damaged records.
+    Gaps are allowed in compacted topics, for transaction markers, and for damaged records that
+    a user has discarded.
     """
     for topic in _topic_names(simulation):
         last: dict[int, int] = {}

@@ -109,7 +109,7 @@ class Result:
         return [f"error:{type(self.error).__name__}"]
 
     def timeline(self, last: int = TIMELINE_LINES) -> str:
-        """Return the run's last events: Kafka requests, faults and notes, a line each.
+        """Return the run's last events: Kafka requests, faults and notes, one per line.
 
         Args:
             last: number of lines. The text is empty if the run had `keep_trace=False`.
@@ -224,17 +224,17 @@ def run(
         seed: determines the whole run.
         brokers: number of brokers.
         topics: topics to create first, as {name: number of partitions}.
-        config: broker configs by Kafka's names.
+        config: broker configs, keyed by their Kafka names.
         racks: `broker.rack` of each broker, in order of the ids.
         voters: number of brokers that vote in the metadata quorum; see `AsyncCluster`.
-        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
+        defaults: "kafka" to use Kafka's default for every config; see `AsyncCluster`.
         version: release of Apache Kafka that the brokers emulate; see `AsyncCluster`.
-        replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
+        replication_factor: applies to `topics`; the default is 3, or all brokers if there are fewer.
         time_limit_s: virtual seconds until the run ends with `TimeLimit`; None for no limit.
         keep_trace: record the events for `Result.timeline`.
         mutate: name of a planted bug (docs/maintainers/mutations.md).
-        random_faults: False if `Simulation.chaos` only repairs what the scenario breaks.
-        check_invariants: False does not check the brokers' own rules, which is faster. Stories and
+        random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
+        check_invariants: False skips the broker invariants, which is faster. Stories and
             `Simulation.acked` then have no records.
     """
     if scenario is not _empty_scenario:

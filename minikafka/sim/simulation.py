@@ -111,7 +111,7 @@ class BrokerHost:
         return None if self.running else "is still starting"
 
     def crash(self, mode: CrashMode = "kill") -> None:
-        """End the broker's process. It stays down until `restart`.
+        """Crash the broker. It stays down until `restart`.
 
         Args:
             mode: "kill" keeps everything that the broker wrote. "power" also loses data that
@@ -120,9 +120,9 @@ class BrokerHost:
         self.host.crash(mode)
 
     async def stop(self) -> None:
-        """Shut the broker down cleanly, then end its process.
+        """Shut the broker down cleanly, and wait until its process exits.
 
-        Returns early if the process ends by itself. Cancellation: ends the process at once.
+        If you cancel the call, the process exits immediately.
         """
         incarnation = self.host.incarnation
         simulation = self._simulation
@@ -177,10 +177,10 @@ class BrokerHost:
             self.host.restart(fault)
 
     async def reboot(self, fault: Restart | None = None) -> None:
-        """Do `restart`, and wait until the broker listens or its process has ended.
+        """Restart the broker, and wait until it accepts connections or its process exits.
 
         Args:
-            fault: describes the restart of a broker that has changed.
+            fault: the `Restart` to report, if the broker's port, version or config changed.
 
         Raises:
             SimError: the broker is up, or it cannot start.
@@ -194,7 +194,7 @@ class BrokerHost:
             raise SimError(f"broker {self.id} cannot start: {self._unstarted}")
 
     def pause(self, seconds: float | None = None) -> None:
-        """Freeze the process for some virtual seconds, or until `resume`."""
+        """Freeze the process for `seconds` of virtual time, or until `resume`."""
         self.host.pause(seconds)
 
     def resume(self) -> None:
@@ -210,7 +210,7 @@ class BrokerHost:
     rotate_certificate = forward_with_broker_id(AsyncCluster.rotate_certificate)
 
     def clock_skew(self, seconds: float) -> None:
-        """Set the wall clock ahead by some seconds, or back if negative."""
+        """Set the wall clock ahead by `seconds`, or back if the value is negative."""
         self.host.clock_skew(seconds)
 
 
@@ -223,12 +223,12 @@ class Simulation:
     Args:
         loop: the simulated event loop; must be running.
         brokers: number of brokers. Broker 1 runs on host `b1`, and so on.
-        config: broker configs by Kafka's names.
+        config: broker configs, keyed by their Kafka names.
         racks: `broker.rack` of each broker, in order of the ids.
         voters: number of brokers that vote in the metadata quorum; see `AsyncCluster`.
-        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
+        defaults: "kafka" to use Kafka's default for every config; see `AsyncCluster`.
         version: release of Apache Kafka that the brokers emulate; see `AsyncCluster`.
-        check_invariants: False leaves out the checks of the brokers' own rules, for speed.
+        check_invariants: False skips the broker invariants, which is faster.
 
     Attributes:
         cluster: the `AsyncCluster`, for example to create topics.
@@ -311,7 +311,7 @@ class Simulation:
 
     @property
     def on_fault(self) -> list[Callable[[Fault], None]]:
-        """Functions that get each fault, as a value of `minikafka.faults`."""
+        """Callbacks that receive each fault as an object from `minikafka.faults`."""
         return self.network.on_fault
 
     @property
@@ -349,7 +349,7 @@ class Simulation:
         return added
 
     def host(self, name: str) -> Host:
-        """Return the host of this name, for clients and applications. Creates it if necessary."""
+        """Return the named host for a client or an application, and create it if necessary."""
         return self.loop.network.host(name)
 
     def _register_broker(self, broker: BrokerHost) -> None:
@@ -376,20 +376,20 @@ class Simulation:
         return self.loop.time()
 
     async def sleep(self, seconds: float) -> None:
-        """Wait for some virtual seconds."""
+        """Wait for `seconds` of virtual time."""
         await asyncio.sleep(seconds)
 
     async def wait_until(self, predicate: Callable[[], bool], timeout: float = 60.0) -> None:
         """Wait until `predicate()` returns true.
 
-        A `KafkaError` of the predicate that a client would retry counts as false.
+        If the predicate raises a retriable `KafkaError`, the wait continues.
 
         Args:
             predicate: a plain function, not `async def`.
             timeout: virtual seconds to wait.
 
         Raises:
-            TimeoutError: `predicate()` was still false; the message names what does not work.
+            TimeoutError: `predicate()` was still false; the message lists cluster problems.
         """
         attempts = Attempts(
             predicate_condition(predicate), timeout, self.loop.time, self._format_standstill
@@ -403,14 +403,14 @@ class Simulation:
         return "\n".join(f"  {line}" for line in self.standstill())
 
     def standstill(self) -> list[str]:
-        """Return what keeps the cluster from working now, a line each."""
+        """Return the cluster's current problems, one per line."""
         troubles = {broker.id: broker.trouble for broker in self.brokers}
         return explain_standstill(troubles, self.invariants.model, self.hosting.cuts())
 
     # --- records and checks ------------------------------------------------------------------
 
     def note(self, text: str) -> None:
-        """Write a line into the timeline that a failure shows."""
+        """Add a line to the run's timeline."""
         self.loop.trace.record(self.loop.now_ns, "note", text)
 
     def violated(self, name: str, text: str, subject: Subject | None = None) -> None:
@@ -587,7 +587,7 @@ class Simulation:
     ) -> asyncio.Task[None]:
         """Cause random faults of these kinds until a given time, then repair everything.
 
-        Await the returned task to wait for the end.
+        Await the returned task to wait until the faults are repaired.
 
         Args:
             kinds: for example `sim.kill`, `sim.partition`; or `*sim.ALL_KINDS`. Without kinds,

@@ -13,15 +13,15 @@ from minikafka.sim.engine.loop import SimLoop
 
 
 def sometimes(condition: object, situation: str) -> None:
-    """State that a situation must occur in at least one run of the test.
+    """Require a situation to occur in at least one run of the test.
 
     A test can pass because its runs never reached the interesting situation. With this call,
     the test fails if `condition` was false in all runs of all seeds. Applications can call the
     function too; outside a simulation it has no effect.
 
     Args:
-        condition: anything that is true or false.
-        situation: its name in the failure, e.g. "a rebalance during a commit".
+        condition: true if the situation has occurred.
+        situation: a name for the failure message, such as "a rebalance during a commit".
     """
     try:
         loop = asyncio.get_running_loop()

@@ -181,24 +181,24 @@ def test(
     mutate: str | None = None,
     random_faults: bool = True,
 ) -> Callable[[Scenario], Callable[[], None]]:
-    """Decorator that makes a test of `async def scenario(s: Simulation)`.
+    """Turn the decorated `async def scenario(s: Simulation)` into a test.
 
     The test runs the scenario once for each seed, each time on a new cluster and in a process
-    of its own. It stops at the first failure. The scenario must be a function of a module, because
+    of its own. It stops at the first failure. The scenario must be a module-level function, because
     the processes import it.
 
     Args:
         seeds: number of seeds, counted from 0, or a list of seeds.
         brokers: number of brokers.
         topics: topics to create first, as {name: number of partitions}.
-        config: broker configs by Kafka's names.
+        config: broker configs, keyed by their Kafka names.
         racks: `broker.rack` of each broker, in order of the ids.
-        defaults: "kafka" for Kafka's default of every config; see `AsyncCluster`.
+        defaults: "kafka" to use Kafka's default for every config; see `AsyncCluster`.
         version: release of Apache Kafka that the brokers emulate; see `AsyncCluster`.
-        replication_factor: for `topics`; the default is 3, or all brokers if there are fewer.
+        replication_factor: applies to `topics`; the default is 3, or all brokers if there are fewer.
         time_limit: virtual seconds after which a run fails; None for no limit.
         mutate: name of a planted bug (docs/maintainers/mutations.md), to see whether the test finds it.
-        random_faults: False if `Simulation.chaos` only waits, and repairs what the scenario breaks.
+        random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
 
     Raises:
         TypeError: an argument has the wrong type.

@@ -45,7 +45,7 @@ def _normalize_option(text: str) -> str:
 
 
 def checks_arguments(target: C) -> C:
-    """Let a function, or all public methods of a class, raise TypeError for arguments of other types.
+    """Make a function, or all public methods of a class, raise TypeError for wrong types.
 
     The annotations define the types. Those that `_TYPES` does not list are not checked.
     """

@@ -4,9 +4,8 @@ Attributes have Kafka's names, with dots turned to underscores, and Kafka's unit
 from the tables in `config_brokers` and `config_topics`. Counterpart: kafka.server.KafkaConfig,
 LogConfig; KIP-226.
 
-Rules between several configs of a broker, which Kafka checks at its start.
-
-Messages are Kafka's own. Counterparts: kafka.server.KafkaConfig.validateValues,
+Parsing checks that a broker's configs are consistent with each other, as Kafka does at startup.
+Error messages are Kafka's own. Counterparts: kafka.server.KafkaConfig.validateValues,
 GroupCoordinatorConfig.
 """
 
@@ -55,7 +54,7 @@ _INTERVALS = tuple(
 TOGETHER = frozenset(
     (_JITTER, _CLEANERS, _BUFFER, _CORDONED, _PER_ADDRESS, _OF_ADDRESSES, _QUEUED, _REQUEST)
 ).union(*_INTERVALS)
-"""The configs that can break a rule."""
+"""The configs that `_check_consistency` compares with each other."""
 
 _Value = Callable[[str], ConfigValue]
 __all__ = [
@@ -269,7 +268,7 @@ class BrokerConfig(Struct, frozen=True):
     ) -> BrokerConfig:
         """Return the config of broker `node_id`, with Kafka's defaults for what `overrides` lacks.
 
-        Names that are no configs of Kafka have no effect; `config_names.unknown_configs` finds
+        Names that are not Kafka configs have no effect; `config_names.unknown_configs` finds
         them.
 
         Raises:
@@ -424,7 +423,7 @@ class LogConfig(Struct, frozen=True):
         """Return the topic's own values, and the broker's defaults for the others.
 
         Raises:
-            ConfigError: a name is no topic config, or a value is invalid.
+            ConfigError: a name is not a topic config, or a value is invalid.
         """
         return cls._parse_cached(broker, tuple((topic_overrides or {}).items()))
 

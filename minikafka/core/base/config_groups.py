@@ -84,7 +84,7 @@ def resolve_group_config(
     may have other bounds.
 
     Raises:
-        ConfigError: a name is no group config, or a value is invalid.
+        ConfigError: a name is not a group config, or a value is invalid.
     """
     return _resolve_cached(broker, tuple(overrides.items()))
 
@@ -132,7 +132,7 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
     """Check the configs that a user sets for a group, as the controller does.
 
     Raises:
-        ConfigError: a name is no group config, a value is invalid or outside the bounds of the
+        ConfigError: a name is not a group config, a value is invalid or outside the bounds of the
             broker, or two values contradict each other.
     """
     given = _parse_overrides(overrides)

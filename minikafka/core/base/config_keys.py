@@ -22,11 +22,11 @@ ConfigInput: TypeAlias = str | int | float | bool
 
 
 class ConfigError(ValueError):
-    """A config has an invalid value, or a name that is refused; the message is one line."""
+    """Raised if the name or the value of a config is invalid."""
 
 
 class ConfigWarning(UserWarning):
-    """Some configs have no effect, for example because of a typo; the message is one line."""
+    """Warns that some configs have no effect, for example because a name is misspelled."""
 
 
 class ConfigType(IntEnum):
@@ -66,7 +66,7 @@ _DIGITS_MAX = 1000
 def double_text(value: float) -> str:
     """Return a number as Java's Double.toString writes it.
 
-    >>> [double_text(each) for each in (0.5, 1e7, 0.00012, float("inf"))]
+    >>> [double_text(number) for number in (0.5, 1e7, 0.00012, float("inf"))]
     ['0.5', '1.0E7', '1.2E-4', 'Infinity']
     """
     if not math.isfinite(value):

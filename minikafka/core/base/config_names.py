@@ -1,4 +1,4 @@
-"""Finds names that are no configs of Kafka, and the configs that they resemble.
+"""Finds names that are not Kafka configs, and the configs that they resemble.
 
 Kafka ignores unknown broker configs, because plugins and other releases may have them, and logs
 a warning. It refuses unknown topic configs. Counterpart:
@@ -22,7 +22,7 @@ _RESEMBLANCE = 0.8
 
 
 def unknown_configs(names: Iterable[str]) -> list[str]:
-    """Return the names that are no broker configs of Kafka, each with the nearest known name.
+    """Return the names that are not Kafka broker configs, each with the nearest known name.
 
     >>> unknown_configs(["num.partitions", "log.retention.hour", "my.plugin"])
     ['log.retention.hour (did you mean log.retention.hours?)', 'my.plugin']

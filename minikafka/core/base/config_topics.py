@@ -3,9 +3,8 @@
 `config` resolves them. Counterpart: org.apache.kafka.storage.internals.log.LogConfig,
 ServerTopicConfigSynonyms.
 
-The topic configs of each release of Kafka.
-
-An application finds out with `version` whether its topics can be created on an older cluster.
+`topic_keys` returns the configs of one release, so that a cluster with an older `version`
+rejects the topic configs that this release lacks.
 """
 
 from __future__ import annotations

@@ -237,7 +237,7 @@ class KafkaError(Exception):
 
     Args:
         code: the code in the response.
-        message: one line for people; sent if the response has a field for it.
+        message: a one-line explanation, which is sent if the response has a field for it.
     """
 
     def __init__(self, code: ErrorCode | int, message: str | None = None) -> None:

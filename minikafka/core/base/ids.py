@@ -1,4 +1,4 @@
-"""Ids, offsets and epochs: their types and constants, and the hash that places an id.
+"""Ids, offsets and epochs: their types and constants, and the hash that picks a coordinator.
 
 The types are aliases, not NewTypes: constructor calls are too slow for the arithmetic on the
 hot path (docs/maintainers/design/0001).

@@ -1,4 +1,4 @@
-"""Numbers, lists and the text of users in the sentences of messages and reports."""
+"""Formats counts, lists and user-supplied text for messages and reports."""
 
 from __future__ import annotations
 

@@ -8,11 +8,6 @@ epoch i32 [12], magic i8 [16], CRC-32C u32 [17], attributes i16 [21], last offse
 [23], base timestamp i64 [27], max timestamp i64 [35], producer id i64 [43], producer epoch i16
 [51], base sequence i32 [53], record count i32 [57], records [61]. The CRC covers [21] to the
 end, so that the base offset and the leader epoch can change without a new CRC.
-
-CRC-32C from the extension module of the library `crc32c`.
-
-The package itself also imports `importlib.metadata` and a command line. At the start of a cluster
-that takes longer than any module of minikafka, and nothing here uses them.
 """
 
 from __future__ import annotations
@@ -60,6 +55,11 @@ _unpack_length = _LENGTH.unpack_from
 
 
 def _load_crc32c() -> Callable[[memoryview | bytes], int]:
+    """Return the CRC-32C function from the extension module of the `crc32c` library.
+
+    Importing the package itself would also load `importlib.metadata` and a command line, which
+    delays the start of a cluster more than any module of minikafka.
+    """
     package = find_spec("crc32c")
     search_path = None if package is None else package.submodule_search_locations
     spec = PathFinder.find_spec("crc32c._crc32c", search_path)
@@ -137,7 +137,7 @@ class Batch:
         self.size = length + PREFIX_BYTES
 
     def seal(self) -> None:
-        """Make a small batch that is final as cheap to keep as possible, with plain bytes."""
+        """Store a small, final batch as plain bytes, so that it does not keep its request alive."""
         view = self.view
         if self.size <= SMALL_BYTES_MAX and type(view) is memoryview:
             whole = view.obj
@@ -212,7 +212,7 @@ def batch_size(records: memoryview, position: int) -> int | None:
     """Return the size of the batch at `position`, or None if it is incomplete.
 
     Raises:
-        KafkaError: as `split_batches`, if the bytes are no batch v2.
+        KafkaError: as `split_batches`, if the bytes are not a v2 batch.
     """
     left = len(records) - position
     if left < PREFIX_BYTES:

@@ -41,7 +41,7 @@ def batch_of(messages: memoryview) -> Batch:
     """Return a batch with the records of a message set, in the same compression.
 
     Raises:
-        KafkaError: CORRUPT_MESSAGE if the bytes are no message set; INVALID_RECORD if it is empty.
+        KafkaError: CORRUPT_MESSAGE if the bytes are not a message set; INVALID_RECORD if it is empty.
     """
     codec = Codec.NONE
     records: list[DecodedRecord] = []

@@ -5,8 +5,6 @@ decompressed size of records, or the header's timestamps are doubtful. The log c
 numbers and transactions. Counterparts:
 ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogValidator, in that
 order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
-
-The error for records that a leader does not append. Counterpart: RecordValidationException.
 """
 
 from __future__ import annotations
@@ -47,7 +45,7 @@ class RecordsRefused(KafkaError):
     """The content of a batch is invalid, although its size and CRC are valid.
 
     As in Kafka, the response then has the log start offset, which is -1 for other errors. It
-    has a message only if single records are invalid.
+    has a message only if single records are invalid. Counterpart: RecordValidationException.
 
     Args:
         code: error code of the whole batch.
@@ -204,7 +202,7 @@ def _check_sizes(batch: Batch, size_max: int) -> None:
 
 
 def _is_max_timestamp_impossible(batch: Batch) -> bool:
-    """Return True if the largest timestamp cannot differ from the first one in this way."""
+    """Return True if a maximum timestamp that differs from the first timestamp must be wrong."""
     return batch.record_count == 1 or batch.max_timestamp_ms < batch.base_timestamp_ms
 
 

@@ -23,7 +23,7 @@ HIGH_WATERMARK_UNSUPPORTED = 2**63 - 1
 FINAL_EPOCH = -1
 """The epoch that ends a session."""
 INITIAL_EPOCH = 0
-"""The epoch that begins one."""
+"""The epoch that starts a session."""
 
 
 def next_epoch(epoch: int) -> int:

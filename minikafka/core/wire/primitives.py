@@ -5,9 +5,7 @@ raise IndexError, struct.error, ValueError or FrameError, or return a position b
 the buffer; `codec` turns all of these into FrameError. Counterpart: ByteUtils, Readable,
 Writable. KIP-482.
 
-Frames of the protocol: a length of four bytes, then that many bytes.
-
-Counterpart: NetworkReceive.
+A frame is a four-byte length followed by that many bytes. Counterpart: NetworkReceive.
 """
 
 from __future__ import annotations

@@ -48,15 +48,15 @@ class RecordReader:
         return self._read_number(_INT8)
 
     def int16(self) -> int:
-        """Return the next two bytes."""
+        """Read a signed 16-bit integer."""
         return self._read_number(INT16)
 
     def int32(self) -> int:
-        """Return the next four bytes."""
+        """Read a signed 32-bit integer."""
         return self._read_number(INT32)
 
     def int64(self) -> int:
-        """Return the next eight bytes."""
+        """Read a signed 64-bit integer."""
         return self._read_number(INT64)
 
     def _read_number(self, form: struct.Struct) -> int:

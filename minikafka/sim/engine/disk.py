@@ -82,7 +82,7 @@ class SimDisk:
         capacity_bytes: an append raises ENOSPC if all appends of the run together exceed this.
             Deleting a file frees nothing. None for no limit.
         forgets_fsync: True if fsync succeeds without making data durable, as on some hardware.
-        is_edited: True after `put` or `lose`, with which a user changes files, until `replace`.
+        is_edited: True if `put` or `lose` has changed a file since the last `replace`.
         losses: how often the disk has lost or changed data.
         on_loss: called after each loss or change.
     """
@@ -103,7 +103,7 @@ class SimDisk:
     # --- faults ------------------------------------------------------------------------------
 
     def fail_next(self, operation: str, code: int = errno.EIO) -> None:
-        """Let the next call of an operation raise OSError. The broker then halts, as in Kafka.
+        """Make the next call of an operation raise OSError. The broker then halts, as in Kafka.
 
         Args:
             operation: "append", "read", "fsync", "truncate", "rename" or "delete".
@@ -126,7 +126,7 @@ class SimDisk:
         self._host.network.publish(fault, f"disk {self._host.name} {short}")
 
     def slow_fsync(self, least: float, greatest: float) -> None:
-        """Let each fsync take a random time between `least` and `greatest` seconds."""
+        """Make each fsync take a random time between `least` and `greatest` seconds."""
         self._host.network.publish(SlowFsync(self._host.endpoint, least, greatest))
         self.fsync_s = (least, greatest)
 
@@ -154,7 +154,7 @@ class SimDisk:
         self._record_loss()
 
     def rot(self, name: str, position: int, bit: int) -> None:
-        """Flip one bit of a file, without any error.
+        """Silently flip one bit of a file.
 
         Args:
             name: the name of the file.
@@ -178,20 +178,20 @@ class SimDisk:
         self._record_loss()
 
     def cut(self, name: str, size: int) -> None:
-        """Keep only the first bytes of a file, without any error."""
+        """Silently truncate a file to `size` bytes."""
         self._publish_fault(CutFile(self._host.endpoint, name, size), f"cuts: {name} {size}")
         self._store.truncate(name, size)
         self._record_loss()
 
     def lose(self, name: str) -> None:
-        """Delete a file, without any error."""
+        """Silently delete a file."""
         self._publish_fault(LoseFile(self._host.endpoint, name), f"loses: {name}")
         self.is_edited = True
         self._store.delete(name)
         self._record_loss()
 
     def content(self, name: str) -> bytes:
-        """Return the bytes of a file. Unlike `read`, this is no call of the broker, and cannot fail."""
+        """Return the bytes of a file. Unlike `read`, this method ignores `fail_next`."""
         return b"".join(self._store.read(name, 0, self._store.size(name)))
 
     def put(self, name: str, data: bytes) -> None:
@@ -241,7 +241,7 @@ class SimDisk:
             self._store.fsync(name)
 
     def truncate(self, name: str, size: int) -> None:
-        """Cut a file."""
+        """Truncate a file to `size` bytes."""
         self._maybe_fail("truncate")
         self._store.truncate(name, size)
 

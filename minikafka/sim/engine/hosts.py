@@ -102,7 +102,7 @@ class Incarnation:
         stalled_until_ns: no callback of this process runs before this time.
         busy_ns: the longest time that a callback of this process takes; 0 for no time.
         busy_part: the fraction of its callbacks that take time.
-        drops_connects: True if connects of clients get no answer.
+        drops_connects: True if connection attempts by clients get no response.
         signal_handlers: context, function and arguments by signal number.
     """
 
@@ -175,13 +175,13 @@ class Host:
     Attributes:
         network: the simulated network that connects the machine.
         name: resolves to `ip` in the simulated DNS.
-        endpoint: stands for the machine in faults: the id of its broker, or else its name.
+        endpoint: identifies the machine in faults: its broker id, or otherwise its name.
         disk: loses unflushed data when the machine loses power; None without a disk.
         on_crash: functions that are called after each crash.
         program: the coroutine function that runs after each restart.
         powered: False between a power loss and the restart; the machine sends nothing then.
         crashed_ns: virtual time of the last crash; -1 before the first one.
-        skew_ns: lead of the wall clock over virtual time. The monotonic clock has none.
+        skew_ns: how far the wall clock is ahead. The monotonic clock is never skewed.
     """
 
     def __init__(self, network: SimNetwork, name: str, ip: str) -> None:
@@ -230,9 +230,9 @@ class Host:
         return self.spawn(boot(), name=f"{self.name}:boot")
 
     def crash(self, mode: CrashMode = "kill") -> None:
-        """End the process at once, without running its `finally` blocks.
+        """Terminate the process immediately, without running its `finally` blocks.
 
-        No effect if the host is down.
+        The call has no effect if the host is down.
 
         Args:
             mode: "kill" ends the process: its kernel closes the connections. "power" switches
@@ -245,7 +245,7 @@ class Host:
             self._end_process(fault.mode)
 
     def exit(self, reason: str = "") -> None:
-        """End the process by its own decision; `reason` is the error that halts it."""
+        """Simulate that the process exits by itself. `reason` names the error, if any."""
         if self.up:
             self.network.publish(Exit(self.endpoint, reason), f"crash {self.name} kill")
             self._end_process("kill")
@@ -272,7 +272,7 @@ class Host:
         """Start the host again, with its disk, and run the program given to `start`.
 
         Args:
-            fault: describes the restart of a broker that has changed.
+            fault: the `Restart` to report, if the broker's port, version or config changed.
 
         Raises:
             SimError: the host is up.
@@ -317,7 +317,7 @@ class Host:
         self.network.loop.stall(self.incarnation, self.network.loop.now_ns)
 
     def busy(self, seconds: float, part: float = 0.05) -> None:
-        """Let callbacks of the process take up to `seconds` of virtual time.
+        """Make the process's callbacks take up to `seconds` of virtual time.
 
         Other events can then occur between two steps of the process. A restart resets the
         setting.
@@ -331,7 +331,7 @@ class Host:
         self.incarnation.busy_part = part
 
     def signal(self, number: int) -> bool:
-        """Run the handler that the process has given to `loop.add_signal_handler`.
+        """Run the handler that the process registered with `loop.add_signal_handler`.
 
         Returns:
             False if the process has no handler for the signal.
@@ -344,7 +344,7 @@ class Host:
         return True
 
     def clock_skew(self, seconds: float) -> None:
-        """Set the wall clock ahead by some seconds, or back if negative."""
+        """Set the wall clock ahead by `seconds`, or back if the value is negative."""
         skew_ns = _to_nanoseconds(seconds)
         self.network.publish(ClockSkew(self.endpoint, seconds), f"skew {self.name} {seconds}")
         self.skew_ns = skew_ns

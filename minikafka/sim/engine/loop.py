@@ -308,6 +308,7 @@ class SimLoop(base_events.BaseEventLoop):
                 if runq:
                     continue
             owner.queued = False
+            # The next host is drawn at random, so the list need not keep its order.
             runnable[index] = runnable[-1]
             runnable.pop()
         self._raise_fatal()

@@ -49,7 +49,7 @@ class Link:
         latency: shortest and longest delay of a segment in seconds. Segments keep their order.
         loss: probability that a segment is lost and sent again.
         bandwidth: bytes per second, shared by all connections; None for no limit.
-        jitter: each delay is shorter or longer by up to so many seconds.
+        jitter: each delay is shorter or longer by up to this many seconds.
     """
 
     latency: tuple[float, float] = (0.0002, 0.002)
@@ -71,8 +71,8 @@ class SimNetwork:
         cuts: pairs (source, target) whose link is cut.
         default: the link between two hosts for which `set_link` was not called.
         retransmission_max_s: the longest pause between two attempts to send over a cut link.
-        forwarded: the address that a connection reaches in place of another one.
-        balanced: the same, as a function for each connection; None refuses the connection.
+        forwarded: maps an address to the address to which its connections are redirected.
+        balanced: by address, a function that picks each connection's target, or None to refuse it.
         noted: addresses that unconnected sockets will connect to.
         on_fault: functions that get each fault. They must not change the run.
         random: draws the delays, losses and splits of segments.
@@ -140,7 +140,7 @@ class SimNetwork:
         return sorted(names)
 
     def _require_host(self, endpoint: Endpoint) -> Host:
-        """Return the host of a fault that would have no effect on a host that is created later."""
+        """Return an existing host, or raise ValueError if it has not been created yet."""
         (name,) = self._host_names(endpoint)
         if name not in self.hosts:
             raise ValueError(
@@ -204,7 +204,7 @@ class SimNetwork:
 
         Args:
             a: a broker id, a host, the name of a host, or several of them.
-            b: the same.
+            b: the other side, in the same forms as `a`.
             oneway: cut only the direction from `a` to `b`.
         """
         ones = self._host_names(a)
@@ -216,7 +216,7 @@ class SimNetwork:
                 self.cuts[source, target] = None
 
     def heal(self, a: Names | None = None, b: Names | None = None) -> None:
-        """Repair all links: no cuts and no delays. With hosts, this is an alias of `reconnect`."""
+        """Remove all cuts and delays. If you pass hosts, this method is an alias of `reconnect`."""
         if a is not None:
             self.reconnect(a, [host for pair in self.cuts for host in pair] if b is None else b)
             return
@@ -228,7 +228,7 @@ class SimNetwork:
             host.incarnation.drops_connects = False
 
     def reconnect(self, a: Names, b: Names) -> None:
-        """End the cuts between the hosts in `a` and those in `b`. Delays stay."""
+        """Restore the cut links between the hosts in `a` and those in `b`, but keep any delays."""
         ones = self._host_names(a)
         others = self._host_names(b)
         fault = Reconnect(self.endpoints(ones), self.endpoints(others))
@@ -251,9 +251,9 @@ class SimNetwork:
 
         Args:
             a: a broker id, a host, the name of a host, or several of them.
-            b: the same.
+            b: the other side, in the same forms as `a`.
             latency: seconds, or (least, greatest) to draw from.
-            jitter: each delay is shorter or longer by up to so many seconds, and at least 0.
+            jitter: each delay is shorter or longer by up to this many seconds, and at least 0.
             loss: probability that a segment is lost and has to be sent again; less than 1.
             bandwidth: bytes per second, shared by all connections of the link; 0 for no limit.
             oneway: change only the direction from `a` to `b`.
@@ -342,14 +342,14 @@ class SimNetwork:
         self._set_drop_idle(max(1, int(min(after * NS, FOREVER_NS))))
 
     def _set_drop_idle(self, after_ns: int) -> None:
-        """Change the rule; the connections that the former one has dropped do not return."""
+        """Change the idle limit. Connections that exceeded the previous limit stay dropped."""
         for near, far in self._ends.values() if self.drop_idle_ns else ():
             if not (near.gone or far.gone):
                 near.pipe.drop_if_idle()
         self.drop_idle_ns = after_ns
 
     def drop_connects(self, broker: int) -> None:
-        """Let connects of clients to a broker get no answer, until `heal` or its process ends.
+        """Drop clients' connection attempts to a broker, until `heal` or until the broker exits.
 
         Raises:
             SimError: the broker is not running.

@@ -114,7 +114,7 @@ class Pipe:
         self._cuts = self.target.pipe._cuts = {self._there: None, self._back: None}
 
     def drop_if_idle(self) -> None:
-        """Do `drop_all_segments` if the connection was idle for longer than the network allows."""
+        """Silently drop the connection if it was idle for longer than the network allows."""
         if self.exceeds_idle_limit():
             self.target.set_fault_reason(DropIdle.reason)
             self.source.set_fault_reason(DropIdle.reason)

@@ -207,6 +207,7 @@ class Chain:
         """Return True if an entry stands for this batch; a compacted one has another CRC."""
         index = bisect_left(self._base_offsets, batch.base_offset)
         before = self.entries[index - 1].prefix_hash if index else self.root_hash
+        # The fourth field is the hash, which covers the CRC.
         fields = 3 if is_compacted else 4
         return [entry[:fields] for entry in self.entries[index : index + 1]] == [
             _make_entry(before, batch)[:fields]

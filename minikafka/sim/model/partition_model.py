@@ -440,7 +440,8 @@ class ClusterModel:
 
     def on_disk_restored(self, broker: BrokerId) -> None:
         """Store that a stopped broker has an old backup, which counts as an unclean shutdown."""
-        self._stopped[broker], self.has_had_damage = False, True
+        self._stopped[broker] = False
+        self.has_had_damage = True
 
     def is_restored(self, broker: BrokerId) -> bool:
         """Return True if a broker's process has started from an old backup."""

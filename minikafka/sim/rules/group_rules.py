@@ -44,7 +44,8 @@ def _generations_only_grow(event: GroupEvent) -> str | None:
             before.state is GroupState.PREPARING_REBALANCE
             and group.state is not GroupState.PREPARING_REBALANCE
         )
-        if group.generation_id < before.generation + ended:
+        min_generation = before.generation + 1 if ended else before.generation
+        if group.generation_id < min_generation:
             return Problem(
                 f"group {group.group_id}: generation {group.generation_id} "
                 f"({group.state.value}) follows generation {before.generation} "

@@ -112,8 +112,10 @@ def _partition_problem(
     behind = [replica for replica in state.replicas if replica not in state.isr]
     if not behind:
         return None
-    many = len(behind) > 1
-    missing = f"broker{'s' * many} {listed(behind)} {'are' if many else 'is'} not in sync"
+    if len(behind) > 1:
+        missing = f"brokers {listed(behind)} are not in sync"
+    else:
+        missing = f"broker {listed(behind)} is not in sync"
     if len(state.isr) < min(least, len(state.replicas)):
         return f"{missing}, so acks=all fails (min.insync.replicas={least})"
     return missing
