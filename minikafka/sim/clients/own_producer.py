@@ -57,7 +57,7 @@ _AGAIN = (
 class Sent(NamedTuple):
     """A batch with the fields that are needed to send it again."""
 
-    place: TopicPartition
+    topic_partition: TopicPartition
     epoch: int
     sequence: int
     values: tuple[bytes, ...]
@@ -133,16 +133,16 @@ class OwnProducer:
 
     def reuse_sequence(self, sent: Sent) -> None:
         """Reuse the sequence number of a batch that will not be sent."""
-        self._sequences[sent.place] = sent.sequence
+        self._sequences[sent.topic_partition] = sent.sequence
 
     def advance_sequence(self, sent: Sent) -> None:
         """Advance the sequence number past an accepted batch, if its epoch is still current."""
         if sent.epoch == self.epoch:
-            self._sequences[sent.place] = sent.sequence + len(sent.values)
+            self._sequences[sent.topic_partition] = sent.sequence + len(sent.values)
 
     async def send(self, sent: Sent) -> None:
         """Send a batch until it is acknowledged; raises KafkaError, ConnectionLost."""
-        await self.add_partition(sent.place)
+        await self.add_partition(sent.topic_partition)
         await self._retry(lambda: self.send_once(sent))
 
     async def add_partition(self, partition: TopicPartition) -> None:
@@ -183,14 +183,14 @@ class OwnProducer:
             base_sequence=sent.sequence,
             transactional=True,
         )
-        part = ProducePartition(sent.place.partition, memoryview(batch.view))
+        part = ProducePartition(sent.topic_partition.partition, memoryview(batch.view))
         request = ProduceRequest(
             self._name,
             -1,
             _PRODUCE_TIMEOUT_MS,
-            [ProduceTopic(sent.place.topic, None, [part])],
+            [ProduceTopic(sent.topic_partition.topic, None, [part])],
         )
-        leader = self._leaders.leader(sent.place)
+        leader = self._leaders.leader(sent.topic_partition)
         highest = self._max_api_version(ApiKey.PRODUCE) or 12
         answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, highest)
         check(answer.topics[0].partitions[0].error_code)

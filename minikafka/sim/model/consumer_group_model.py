@@ -61,13 +61,13 @@ class TrueGroup:
     Attributes:
         members: the current state of each member.
         stood: the partitions or the tasks of each member in each of its epochs.
-        told: the highest epoch in a response to each member.
+        sent_epochs: the highest epoch in a response to each member.
     """
 
     epoch: int = 0
     members: dict[str, StoredAssignment | StoredStreamsAssignment] = field(default_factory=dict)
     stood: dict[tuple[str, int], list[Partitions | TargetTasks]] = field(default_factory=dict)
-    told: dict[str, int] = field(default_factory=dict)
+    sent_epochs: dict[str, int] = field(default_factory=dict)
 
 
 @dataclass

@@ -140,7 +140,7 @@ class OffsetsModel:
         self._folded: Offset = 0
         # The offsets in open transactions, which wait for their markers.
         self._pending: dict[ProducerId, list[tuple[Label, Offset, CommittedOffset | None]]] = {}
-        self._places: dict[Label, Offset] = {}
+        self._record_offsets: dict[Label, Offset] = {}
 
     def history(self, group_id: str) -> GroupHistory:
         """Return the responses to the members of a group."""
@@ -185,8 +185,8 @@ class OffsetsModel:
         self, label: Label, record_offset: Offset, value: CommittedOffset | None
     ) -> None:
         """Apply a committed offset, unless a later record has set the offset (KAFKA-5247)."""
-        if record_offset > self._places.get(label, -1):
-            self._places[label] = record_offset
+        if record_offset > self._record_offsets.get(label, -1):
+            self._record_offsets[label] = record_offset
             self.commits.setdefault(label, []).append(value)
 
     def last_committed_offsets(self) -> dict[Label, CommittedOffset]:

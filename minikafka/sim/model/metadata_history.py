@@ -34,7 +34,7 @@ class Recorded:
     Attributes:
         before: the state before it.
         after: the state after it.
-        settled: the state after the last record of its batch, which is one decision of the
+        after_batch: the state after the last record of its batch, which is one decision of the
             controller.
     """
 
@@ -44,7 +44,7 @@ class Recorded:
     record: MetadataRecord
     before: MetadataImage
     after: MetadataImage
-    settled: MetadataImage
+    after_batch: MetadataImage
 
     def change(self) -> tuple[str, PartitionImage, PartitionImage] | None:
         """Return the name, old state and new state of the changed partition, or None."""
@@ -64,7 +64,7 @@ class MetadataHistory:
 
     Attributes:
         image: the state after the last record; None before the first.
-        settled: the state after each batch, by the batch's end offset.
+        after_batch: the state after each batch, by the batch's end offset.
         accepted: by topic id, partition and partition epoch: the partition's state and the
             cluster's state before the change to that epoch.
         registrations: by broker epoch: the epoch of the previous registration or None, and the
@@ -73,7 +73,7 @@ class MetadataHistory:
 
     def __init__(self) -> None:
         self.image: MetadataImage | None = None
-        self.settled: dict[Offset, MetadataImage] = {}
+        self.after_batch: dict[Offset, MetadataImage] = {}
         self.accepted: dict[tuple[TopicId, int, int], tuple[PartitionImage, MetadataImage]] = {}
         self.registrations: dict[int, tuple[int | None, MetadataImage]] = {}
 
@@ -90,7 +90,7 @@ class MetadataHistory:
                 after, _ = steps[-1].apply((record,), offset + 1)
                 steps.append(after)
             self.image, _ = steps[-1].apply((), batch.next_offset, batch.epoch)
-            self.settled[batch.next_offset] = self.image
+            self.after_batch[batch.next_offset] = self.image
             for index, record in enumerate(records):
                 recorded = Recorded(
                     model,

@@ -51,7 +51,7 @@ class TrueShare:
         states: delivery count and state of records from `start_offset` on. Of two written
             states the one with more deliveries applies, then the one that is further in the
             life cycle.
-        told: offsets whose acceptance or rejection was confirmed to a member.
+        confirmed: offsets whose acceptance or rejection was confirmed to a member.
         holds: acquired records by offset.
         deliveries: the leader, the member and the count of each record's latest delivery.
     """
@@ -60,7 +60,7 @@ class TrueShare:
     leader_epoch: LeaderEpoch = -1
     start_offset: Offset = -1
     states: dict[Offset, tuple[int, int]] = field(default_factory=dict)
-    told: dict[Offset, str] = field(default_factory=dict)
+    confirmed: dict[Offset, str] = field(default_factory=dict)
     holds: dict[Offset, Lease] = field(default_factory=dict)
     deliveries: dict[Offset, tuple[object, str, int]] = field(default_factory=dict)
 
@@ -149,7 +149,7 @@ class ShareModel:
         self._check_no_regression(record, share, state_epoch, start)
         share.leader_epoch = max(share.leader_epoch, value.leader_epoch)
         share.apply_batches(value.batches, start)
-        undone = next((at for at in share.told if not share.is_done(at)), None)
+        undone = next((at for at in share.confirmed if not share.is_done(at)), None)
         if undone is not None:
             self.wrong.append(
                 f"{key}: offset {undone} was done, but its state is now "

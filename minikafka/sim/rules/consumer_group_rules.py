@@ -150,7 +150,7 @@ def _only_owners_commit(event: CommandEvent) -> str | None:
     if member is None:
         return f"{who} but is not a member"
     true = event.offsets.consumers.truth.get(command.group_id, TrueGroup())
-    present = max(member.epoch, true.told.get(command.member_id, -1))
+    present = max(member.epoch, true.sent_epochs.get(command.member_id, -1))
     if epoch == present:
         return None
     kept = epoch < present and all(
@@ -382,7 +382,7 @@ def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
     stood = true.stood.get((member_id, epoch))
     if stood is None:
         return f"{who}, which is not committed"
-    true.told[member_id] = max(true.told.get(member_id, -1), epoch)
+    true.sent_epochs[member_id] = max(true.sent_epochs.get(member_id, -1), epoch)
     assigned = _assignment_in_response(response)
     if assigned is not None and assigned not in stood:
         return f"{who} with {assigned}, but {stood} is committed"

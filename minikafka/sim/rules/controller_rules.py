@@ -139,9 +139,9 @@ def _unclean_election_reason(
     record = recorded.record
     model = recorded.model
     assert isinstance(record, PartitionChanged)
-    topic = recorded.settled.topic_names.get(record.topic_id, name.rpartition("-")[0])
+    topic = recorded.after_batch.topic_names.get(record.topic_id, name.rpartition("-")[0])
     # Configs in this batch count, because they may have triggered the election.
-    if recorded.settled.topic_config(topic).unclean_leader_election_enable:
+    if recorded.after_batch.topic_config(topic).unclean_leader_election_enable:
         return "its topic"
     if (record.topic_id, record.partition) in model.unclean_asked:
         return "a request for an unclean election"
@@ -158,7 +158,7 @@ def _unclean_election_reason(
 def _registers_after_unclean_shutdown(recorded: Recorded, broker_id: BrokerId) -> bool:
     """Return True if this decision registers a broker after an unclean shutdown."""
     before = recorded.before.brokers.get(broker_id)
-    after = recorded.settled.brokers.get(broker_id)
+    after = recorded.after_batch.brokers.get(broker_id)
     if after is None or (before is not None and before.broker_epoch == after.broker_epoch):
         return False
     return recorded.model.unclean_starts.get(after.incarnation_id, False)
@@ -175,7 +175,7 @@ def _record_unclean_reason(recorded: Recorded, new: PartitionImage, reason: str)
 def _stays_alive(recorded: Recorded, broker_id: BrokerId) -> bool:
     """Return True if a broker is alive before and after the decision, in one broker epoch."""
     before = recorded.before.brokers.get(broker_id)
-    after = recorded.settled.brokers.get(broker_id)
+    after = recorded.after_batch.brokers.get(broker_id)
     return (
         before is not None
         and after is not None

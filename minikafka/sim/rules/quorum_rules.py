@@ -236,7 +236,7 @@ def _snapshot_matches_its_records(made: SnapshotEvent) -> str | None:
     broker = made.broker.node_id
     if not log.log_start_offset <= snapshot.end_offset <= log.high_watermark:
         return f"broker {broker} writes {snapshot} of {log}"
-    true = made.history.settled.get(snapshot.end_offset)
+    true = made.history.after_batch.get(snapshot.end_offset)
     if true is None or true.epoch != snapshot.epoch:
         return f"broker {broker} writes {snapshot}, but no batch of that epoch ends there"
     payloads = snapshot_payloads(made.broker.quorum.machine.snapshots.batches(snapshot))

@@ -111,7 +111,7 @@ def _done_records_are_not_delivered(answer: Answer) -> str | None:
     The rule applies once the acknowledgement is committed, even if the member got no response.
     """
     for record in _acquired_records(answer):
-        why = record.share.told.get(record.offset)
+        why = record.share.confirmed.get(record.offset)
         if why is None and record.share.is_done(record.offset):
             why = "is committed as done"
         if why is not None:
@@ -260,7 +260,9 @@ def _acknowledgements_are_committed(answer: Answer) -> str | None:
                 f"was confirmed, but the committed state is {share.states.get(offset)}"
             )
             return _problem_for_record(answer, text, key, offset)
-        share.told.setdefault(offset, f"{answer.request.member_id} has accepted or rejected")
+        share.confirmed.setdefault(
+            offset, f"{answer.request.member_id} has accepted or rejected"
+        )
     return None
 
 

@@ -30,7 +30,7 @@ def test_history_reports_each_metadata_record_once_with_images_before_and_after(
     [one] = created
     assert "u" not in one.before.topics
     assert one.after.topics["u"].partitions == ()
-    assert len(one.settled.topics["u"].partitions) == 2
+    assert len(one.after_batch.topics["u"].partitions) == 2
     offsets = [each.offset for each in seen]
     assert offsets == sorted(set(offsets))
     assert not any(isinstance(each.record, BrokerRegistered) for each in seen)

@@ -156,7 +156,7 @@ def test_stale_epoch_commit_for_a_revoked_partition_breaks_g3() -> None:
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
     true = cell.offsets.consumers.truth["g"]
-    true.told["a"] = epoch + 1
+    true.sent_epochs["a"] = epoch + 1
     cell.table.commit_as("a", epoch, 5)
     assert cell.wrong == []
     true.members["a"] = StoredAssignment(epoch + 1, epoch, 0, {}, {})

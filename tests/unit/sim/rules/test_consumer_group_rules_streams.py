@@ -132,7 +132,7 @@ def test_commit_for_a_task_that_has_moved_breaks_g3() -> None:
     """An old epoch is enough only for a task that the member has kept."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
-    cell.offsets.consumers.truth["g"].told["a"] = epoch + 1
+    cell.offsets.consumers.truth["g"].sent_epochs["a"] = epoch + 1
     for partition in (0, 1):
         command = CommitOffsets("g", epoch, "a", None, (OffsetToCommit("t", partition, 1),))
         cell.hear(command, cell.desk.now)

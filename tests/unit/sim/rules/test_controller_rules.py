@@ -329,7 +329,7 @@ def test_last_known_leader_may_lead_after_the_last_elr_member_restarts_uncleanly
     recorded = change(old, 3, (3,), recovering=True, fenced=(2,), model=model)
     back = BrokerImage(2, 51, UUID(int=9), "h", 1, None, True)
     settled = structs.replace(recorded.after, brokers={**recorded.after.brokers, 2: back})
-    assert wrong(replace(recorded, settled=settled)) == broken
+    assert wrong(replace(recorded, after_batch=settled)) == broken
 
 
 def test_start_counts_as_unclean_only_after_an_unclean_shutdown() -> None:

@@ -335,7 +335,7 @@ def test_regressing_share_partition_state_breaks_g14(record: ShareRecord) -> Non
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))
-    cell.model.shares.for_key(KEY).told[6] = "a has said is done"
+    cell.model.shares.for_key(KEY).confirmed[6] = "a has said is done"
     cell.written()
     assert cell.wrong == []
     cell.fold(record)
