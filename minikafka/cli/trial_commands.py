@@ -154,10 +154,10 @@ def _shrink_faults(
         if report.faults:
             show_text("For only the faults that it needs, add --shrink.")
         return
-    from minikafka.selftest.trial_test import shrunk_trial
+    from minikafka.selftest.trial_test import shrink_trial
 
     show_note(f"shrinking for up to {seconds:g} s; Ctrl-C ends it with what is found")
-    show_text(f"\n{shrunk_trial(job, report, seconds=seconds, write_to=write_to)}\n")
+    show_text(f"\n{shrink_trial(job, report, seconds=seconds, write_to=write_to)}\n")
 
 
 def _write_picture(job: Job, seed: int, file: str) -> None:

@@ -121,7 +121,7 @@ PROFILES: dict[str, Profile] = {
     "streams": Profile(
         "groups of Kafka Streams applications, and the same faults",
         # As in Kafka, a clock that jumps back by a year delays the next assignment by a year.
-        kinds=tuple(each for each in chaos.ALL_KINDS if each is not chaos.clock_skew),
+        kinds=tuple(kind for kind in chaos.ALL_KINDS if kind is not chaos.clock_skew),
         consumers=1,
         every_s=(2.0, 9.0),
         groups=1.0,
@@ -337,7 +337,7 @@ class Shape:
         return {**self.topics, LEDGER: plan.partitions, APPLIED: plan.partitions}
 
 
-def drawn_kinds(
+def draw_fault_kinds(
     profile: Profile, draws: Random, mutation: Mutation | None
 ) -> tuple[Callable[..., Any], ...]:
     """Return the kinds of faults of a trial: those that a planted bug needs, or drawn ones."""
@@ -347,9 +347,13 @@ def drawn_kinds(
     return drawn or profile.kinds[:1]
 
 
-def drawn_shape(profile: Profile, draws: Random, mutation: Mutation | None) -> Shape:
+def draw_trial_shape(profile: Profile, draws: Random, mutation: Mutation | None) -> Shape:
     """Return the cluster, the topics and the clients of a trial."""
-    shape = _swarm(profile, draws) if profile.swarm else _usual(profile, draws)
+    shape = (
+        _draw_swarm_cluster(profile, draws)
+        if profile.swarm
+        else _draw_default_cluster(profile, draws)
+    )
     more = UPKEEP_CONFIG if profile.upkeep else SECURE_CONFIG if profile.logs_in else {}
     if profile.admin:
         more = ADMIN_CONFIG
@@ -363,11 +367,11 @@ def drawn_shape(profile: Profile, draws: Random, mutation: Mutation | None) -> S
     config = {**shape.config, **mutation.config}
     racks = shape.racks
     if racks is None and config.get("replica.selector.class") == RACK_AWARE:
-        racks = _named_racks(shape.brokers)
+        racks = _rack_names(shape.brokers)
     return replace(shape, config=config, acks=acks, racks=racks)
 
 
-def drawn_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: Shape) -> Shape:
+def draw_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: Shape) -> Shape:
     """Return the trial's shape with its consumer groups, if it has any.
 
     A separate random generator draws them, so that they do not change the rest of the trial.
@@ -390,7 +394,7 @@ def drawn_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: 
     compacted = draws.random() < 0.5 if mutation is None else mutation.compacted
     if compacted:
         config = {"log.cleaner.backoff.ms": 500, **config}
-    return _protocols(
+    return _draw_group_protocol(
         profile,
         seed,
         mutation,
@@ -398,7 +402,7 @@ def drawn_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: 
     )
 
 
-def drawn_transactions(
+def draw_transactions(
     profile: Profile, seed: int, mutation: Mutation | None, shape: Shape
 ) -> Shape:
     """Return the trial's shape with its transactional applications, if it has any.
@@ -427,14 +431,16 @@ def drawn_transactions(
     return replace(shape, config=config, replication_factor=copies, transactions=plan)
 
 
-def _protocols(profile: Profile, seed: int, mutation: Mutation | None, shape: Shape) -> Shape:
+def _draw_group_protocol(
+    profile: Profile, seed: int, mutation: Mutation | None, shape: Shape
+) -> Shape:
     """Return the shape, in some trials with a last group that is not of the classic protocol.
 
     A separate random generator draws the protocol. So it does not affect other trials with
     groups, or those of planted bugs in classic groups.
     """
     draws = Random(f"{seed}:protocols")  # noqa: S311 - reproducible
-    drawn = next((each for each, end in PROTOCOLS if draws.random() < end), CLASSIC)
+    drawn = next((candidate for candidate, end in PROTOCOLS if draws.random() < end), CLASSIC)
     protocol = profile.protocol or drawn if mutation is None else mutation.protocol
     if protocol == "classic":
         return shape
@@ -455,7 +461,7 @@ def _protocols(profile: Profile, seed: int, mutation: Mutation | None, shape: Sh
     return replace(shape, config=config, groups=(*others, plan))
 
 
-def drawn_memory(profile: Profile, seed: int, shape: Shape) -> Shape:
+def draw_memory_limits(profile: Profile, seed: int, shape: Shape) -> Shape:
     """Return the trial's shape, perhaps with brokers that have little memory for records.
 
     A separate random generator draws it, as for groups.
@@ -471,17 +477,17 @@ def drawn_memory(profile: Profile, seed: int, shape: Shape) -> Shape:
     return replace(shape, config={**shape.config, **config})
 
 
-def _usual(profile: Profile, draws: Random) -> Shape:
+def _draw_default_cluster(profile: Profile, draws: Random) -> Shape:
     topics = {"orders": draws.randint(1, 3), "events": 1}
     acks: tuple[Acks, ...] = tuple(
         1 if number and draws.random() < 0.5 else "all" for number in range(profile.producers)
     )
     brokers = draws.choice((3, 3, 3, 4))
-    racks, config = _racks(draws, brokers)
+    racks, config = _draw_racks(draws, brokers)
     return Shape(
         brokers,
         topics,
-        {**_timeouts(draws), **config},
+        {**_draw_timeouts(draws), **config},
         acks,
         profile.down_at_once,
         replication_factor=draws.choice((2, 3, 3, 3)),
@@ -489,48 +495,48 @@ def _usual(profile: Profile, draws: Random) -> Shape:
     )
 
 
-def _racks(
+def _draw_racks(
     draws: Random, brokers: int
 ) -> tuple[tuple[str, ...] | None, dict[str, ConfigInput]]:
     """Draw whether brokers have racks; return the racks and their config (KIP-392)."""
     if draws.random() >= 0.3:
         return None, {}
-    return _named_racks(brokers), {"replica.selector.class": RACK_AWARE}
+    return _rack_names(brokers), {"replica.selector.class": RACK_AWARE}
 
 
-def _named_racks(brokers: int) -> tuple[str, ...]:
+def _rack_names(brokers: int) -> tuple[str, ...]:
     return tuple("abc"[broker % 3] for broker in range(brokers))
 
 
-def _swarm(profile: Profile, draws: Random) -> Shape:
+def _draw_swarm_cluster(profile: Profile, draws: Random) -> Shape:
     brokers = draws.randint(3, 5)
     replication_factor = draws.randint(1, brokers)
-    promises: tuple[Acks, ...] = ("all", "all", 1, 0)
+    acks_choices: tuple[Acks, ...] = ("all", "all", 1, 0)
     unclean = draws.random() < 0.3
-    racks, rack_config = _racks(draws, brokers)
+    racks, rack_config = _draw_racks(draws, brokers)
     config: dict[str, ConfigInput] = {
         **rack_config,
-        **_timeouts(draws),
+        **_draw_timeouts(draws),
         "default.replication.factor": replication_factor,
         "min.insync.replicas": draws.randint(1, replication_factor),
         "leader.imbalance.check.interval.seconds": draws.choice((1, 10, 300)),
         "unclean.leader.election.enable": "true" if unclean else "false",
         # The controller tries unclean elections of leaderless partitions at this interval.
         "unclean.leader.election.interval.ms": draws.choice((1_000, 5_000, 30_000)),
-        **_snapshots(draws),
+        **_draw_snapshot_configs(draws),
     }
     return Shape(
         brokers,
         {"orders": draws.randint(1, 6), "events": 1},
         config,
-        tuple(draws.choice(promises) for _ in range(profile.producers)),
+        tuple(draws.choice(acks_choices) for _ in range(profile.producers)),
         draws.randint(1, brokers - 1),
         core=draws.random() < 0.5,
         racks=racks,
     )
 
 
-def _snapshots(draws: Random) -> dict[str, ConfigInput]:
+def _draw_snapshot_configs(draws: Random) -> dict[str, ConfigInput]:
     """Draw how often metadata snapshots are taken, and how much of the metadata log is kept."""
     return {
         "metadata.log.max.record.bytes.between.snapshots": draws.choice((200, 2_000, 20_000)),
@@ -539,7 +545,7 @@ def _snapshots(draws: Random) -> dict[str, ConfigInput]:
     }
 
 
-def _timeouts(draws: Random) -> dict[str, ConfigInput]:
+def _draw_timeouts(draws: Random) -> dict[str, ConfigInput]:
     """Draw timeouts and limits within the ranges that Kafka allows."""
     return {
         "broker.session.timeout.ms": draws.choice((3_000, 5_000, 9_000)),

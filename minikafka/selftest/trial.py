@@ -36,16 +36,20 @@ from minikafka.selftest.profiles import (
     PROFILES,
     Profile,
     Shape,
-    drawn_groups,
-    drawn_kinds,
-    drawn_memory,
-    drawn_shape,
-    drawn_transactions,
+    draw_fault_kinds,
+    draw_groups,
+    draw_memory_limits,
+    draw_transactions,
+    draw_trial_shape,
 )
 from minikafka.selftest.workloads.client_workload import ClientWorkload
 from minikafka.selftest.workloads.group_workload import GroupWorkload
 from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
-from minikafka.selftest.workloads.upkeep_workload import UpkeepWorkload, overdue, watch_upkeep
+from minikafka.selftest.workloads.upkeep_workload import (
+    UpkeepWorkload,
+    describe_unexpired_data,
+    watch_upkeep,
+)
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import Chain, Entry
@@ -74,7 +78,7 @@ IDLE_S = 2.0
 """Virtual seconds without client requests at the end of a trial."""
 
 
-def unchecked(simulation: Simulation) -> str | None:
+def describe_unverified_broker(simulation: Simulation) -> str | None:
     """Return which broker may still find damage: a disk does not show a missing file."""
     model = simulation.invariants.model
     for broker in simulation.brokers if model.has_had_damage else ():
@@ -90,16 +94,16 @@ async def give_up_lost_records(simulation: Simulation) -> None:
     """Do what a broker advises for a hole without a copy: stop it, and delete the hole's files."""
     model = simulation.invariants.model
     for broker in simulation.brokers:
-        if not all(each.running for each in simulation.brokers):
+        if not all(host.running for host in simulation.brokers):
             return
-        logs = [each.log for each in model.brokers[broker.id].replicas]
+        logs = [replica.log for replica in model.brokers[broker.id].replicas]
         logs = [log for log in logs if log.holes and not log.awaits_copy]
-        if not any(_lost_holes(model, broker.id, log) for log in logs):
+        if not any(_unrecoverable_holes(model, broker.id, log) for log in logs):
             continue
         await broker.stop()
         for log in logs:
             expected = model.partition(log)
-            for hole in _lost_holes(model, broker.id, log):
+            for hole in _unrecoverable_holes(model, broker.id, log):
                 simulation.note(f"a user gives up the {hole} of {log.name}")
                 expected.record_abandoned_range(
                     expected.chains[broker.id], hole.start, hole.end
@@ -109,13 +113,15 @@ async def give_up_lost_records(simulation: Simulation) -> None:
         broker.restart()
 
 
-def _lost_holes(model: ClusterModel, broker: int, log: PartitionLog) -> list[Hole]:
+def _unrecoverable_holes(model: ClusterModel, broker: int, log: PartitionLog) -> list[Hole]:
     """Return the holes of which no other replica has any batch."""
     chains = model.partition(log).chains
     state = model.state(log.topic_id, log.partition.partition)
     if state is None or broker not in chains:
         return []
-    others = [chains[each] for each in state.replicas if each != broker and each in chains]
+    others = [
+        chains[replica] for replica in state.replicas if replica != broker and replica in chains
+    ]
     return [
         hole
         for hole in log.holes
@@ -168,7 +174,7 @@ def run_trial(
     Raises:
         ValueError: see `check_options`.
     """
-    drawn = drawn_trial(seed, profile=profile, mutate=mutate)
+    drawn = draw_trial(seed, profile=profile, mutate=mutate)
     _import_clients()
     silence_logs()
     shape = drawn.shape
@@ -176,7 +182,9 @@ def run_trial(
     async def scenario(simulation: Simulation) -> None:
         trial = Trial(simulation, drawn.profile, shape, drawn.patience_s)
         await trial.run(
-            partial(trial.strike, drawn.kinds), seconds, changes_voters=drawn.changes_voters
+            partial(trial.inject_faults, drawn.kinds),
+            seconds,
+            changes_voters=drawn.changes_voters,
         )
 
     turn_bytes = SMALL_TURN_BYTES if drawn.profile.upkeep else log_cleaner.TURN_BYTES
@@ -221,9 +229,7 @@ class DrawnTrial(NamedTuple):
         return any(kind in self.kinds for kind in QUORUM_KINDS)
 
 
-def drawn_trial(
-    seed: int, *, profile: str = "default", mutate: str | None = None
-) -> DrawnTrial:
+def draw_trial(seed: int, *, profile: str = "default", mutate: str | None = None) -> DrawnTrial:
     """Return the cluster, the clients and the kinds of faults of a seed.
 
     Raises:
@@ -235,10 +241,10 @@ def drawn_trial(
         profile = mutation.profile
     chosen = PROFILES[profile]
     draws = Random(f"{seed}:trial")  # noqa: S311 - reproducible
-    kinds = drawn_kinds(chosen, draws, mutation)
-    shape = drawn_groups(chosen, seed, mutation, drawn_shape(chosen, draws, mutation))
-    shape = drawn_transactions(chosen, seed, mutation, shape)
-    shape = drawn_memory(chosen, seed, shape)
+    kinds = draw_fault_kinds(chosen, draws, mutation)
+    shape = draw_groups(chosen, seed, mutation, draw_trial_shape(chosen, draws, mutation))
+    shape = draw_transactions(chosen, seed, mutation, shape)
+    shape = draw_memory_limits(chosen, seed, shape)
     patience_s = CONVERGE_S if mutation is None else mutation.patience_s or CONVERGE_S
     return DrawnTrial(chosen, kinds, shape, patience_s)
 
@@ -252,7 +258,7 @@ def _warm_up() -> None:
 run_trial.prepare = _warm_up  # type: ignore[attr-defined]  # for workers
 
 
-def _aimed(
+def _select_client_faults(
     kinds: tuple[Callable[..., Any], ...],
     all_aimed: tuple[Callable[..., Any], ...],
     *,
@@ -262,8 +268,8 @@ def _aimed(
 
     Return `all_aimed` instead if there are such clients and `kinds` has no fault for them.
     """
-    found = tuple(kind for kind in kinds if kind in all_aimed)
-    return all_aimed if has_clients and not found else found
+    selected = tuple(kind for kind in kinds if kind in all_aimed)
+    return all_aimed if has_clients and not selected else selected
 
 
 def _import_clients() -> None:
@@ -287,7 +293,7 @@ class Trial:
 
     async def run(
         self,
-        strike: Callable[[float], Awaitable[object]],
+        inject_faults: Callable[[float], Awaitable[object]],
         seconds: float,
         *,
         changes_voters: bool,
@@ -295,11 +301,11 @@ class Trial:
         """Run clients and faults, wait until the cluster has recovered, and check everything.
 
         Args:
-            strike: causes the faults until a virtual time, and repairs them.
+            inject_faults: causes the faults until a virtual time, and repairs them.
             changes_voters: the faults change the voters of the metadata quorum.
         """
         simulation = self._simulation
-        await self._prepare()
+        await self._configure_simulation()
         end_s = simulation.now + seconds
         workload = self._start_clients(end_s)
         groups = GroupWorkload(simulation, self._shape.topics, self._shape.groups, end_s)
@@ -312,46 +318,46 @@ class Trial:
         admin = AdminWorkload(simulation)
         if self._profile.admin:
             admin.start(end_s)
-        await strike(end_s)
+        await inject_faults(end_s)
         for broker in simulation.brokers:
             broker.host.on_crash.append(partial(self._restart_if_halted, broker))
-        if changes_voters and not await self._restored_voters():
+        if changes_voters and not await self._try_restore_voters():
             await workload.stop()
             await transactions.stop()
             groups.stop()
             return
         if simulation.invariants.model.has_had_damage:
-            await self._wait_repaired()
+            await self._wait_for_disk_repair()
         if self._shape.core:
-            await self._check_core()
-        await self._finish(workload)
+            await self._check_liveness_with_one_broker_down()
+        await self._wait_for_sends(workload)
         if self._profile.admin:
             await admin.finish(self._patience_s)
-        await self._settle(workload, groups, transactions)
-        await self._idle()
+        await self._converge_and_stop_clients(workload, groups, transactions)
+        await self._check_idle_load()
         # Sessions of stopped members may expire just now, which makes coordinators write.
         await simulation.converged(self._patience_s)
-        await self._wait_repaired()
-        skipped = groups.skipped()
+        await self._wait_for_disk_repair()
+        skipped = groups.find_skipped_record()
         for wrong in (
             check_replicas_equal(simulation),
             None if skipped is None else ("group-skip", skipped),
-            transactions.wrong(),
+            transactions.find_violation(),
         ):
             if wrong is not None:
                 raise Violation(*wrong)
-        await self._judge(upkeep)
+        await self._run_final_checks(upkeep)
 
-    async def _prepare(self) -> None:
+    async def _configure_simulation(self) -> None:
         """Set the limit of faults and the latency, and create `__consumer_offsets` if needed."""
         simulation = self._simulation
         simulation.down_at_once = self._shape.down_at_once
         slowest = simulation.rng.choice((0.02, 0.05, 0.1))
         simulation.network.default = Link(latency=(0.0005, slowest))
         if self._shape.compacted:
-            await self._compact_offsets()
+            await self._create_offsets_topic()
 
-    async def _finish(self, workload: ClientWorkload) -> None:
+    async def _wait_for_sends(self, workload: ClientWorkload) -> None:
         """Wait until every send has ended (L5)."""
         try:
             async with asyncio.timeout(self._patience_s):
@@ -366,7 +372,7 @@ class Trial:
         if broker.id in simulation.hosting.halts and broker.disk.losses:
             simulation.at(simulation.now + IDLE_S, broker.restart)
 
-    async def _wait_repaired(self) -> None:
+    async def _wait_for_disk_repair(self) -> None:
         """Wait until the brokers have found and repaired all damage on their disks (L12).
 
         The trial gives up the records that no replica has, as a user would.
@@ -374,7 +380,8 @@ class Trial:
         simulation = self._simulation
         until_s = simulation.now + self._patience_s
         while (
-            problem := unchecked(simulation) or check_disks_repaired(simulation)
+            problem := describe_unverified_broker(simulation)
+            or check_disks_repaired(simulation)
         ) is not None:
             if simulation.now > until_s:
                 raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
@@ -388,32 +395,34 @@ class Trial:
         self._watch = self._simulation.loop.create_task(watch_upkeep(self._simulation))
         return upkeep
 
-    async def _wait_expired(self, upkeep: UpkeepWorkload) -> None:
+    async def _wait_for_expiry(self, upkeep: UpkeepWorkload) -> None:
         """Wait until the brokers have removed all data that can expire (L11)."""
         simulation = self._simulation
         try:
             async with asyncio.timeout(EXPIRES_S):
                 await upkeep.finish()
-                while overdue(simulation) is not None:
+                while describe_unexpired_data(simulation) is not None:
                     await simulation.sleep(IDLE_S)
         except TimeoutError:
-            simulation.violated("L11", f"{overdue(simulation)}, after {EXPIRES_S:g} idle s")
+            simulation.violated(
+                "L11", f"{describe_unexpired_data(simulation)}, after {EXPIRES_S:g} idle s"
+            )
         self._watch.cancel()
 
-    async def _settle(
+    async def _converge_and_stop_clients(
         self, workload: ClientWorkload, groups: GroupWorkload, transactions: TransactionWorkload
     ) -> None:
         """Wait until the cluster, groups and transactions converge, then stop the clients."""
         await self._simulation.converged(self._patience_s)
-        await groups.settled(self._patience_s)
-        await transactions.settled(self._patience_s)
+        await groups.wait_until_converged(self._patience_s)
+        await transactions.wait_until_converged(self._patience_s)
         await transactions.stop()
         await workload.stop()
         if self._shape.groups:
             groups.stop()
             await self._simulation.converged(self._patience_s)
 
-    async def _compact_offsets(self) -> None:
+    async def _create_offsets_topic(self) -> None:
         """Create `__consumer_offsets` with small segments, before a broker creates it."""
         count = int(str(self._shape.config["offsets.topic.num.partitions"]))
         config: dict[str, ConfigInput] = {"cleanup.policy": "compact", **SMALL_SEGMENTS}
@@ -421,7 +430,7 @@ class Trial:
             OFFSETS_TOPIC, partitions=count, config=config
         )
 
-    def _idempotent(self, number: int) -> bool:
+    def _is_idempotent(self, number: int) -> bool:
         """Return True if a producer is idempotent.
 
         Only the first producer is, and only with acks=all. With the profile `upkeep` no
@@ -438,7 +447,7 @@ class Trial:
             workload.add_producer(
                 f"p{number}",
                 acks=acks,
-                idempotent=self._idempotent(number),
+                idempotent=self._is_idempotent(number),
                 gap_s=profile.gap_s,
             )
         for number in range(profile.consumers):
@@ -448,30 +457,30 @@ class Trial:
             workload.add_rack_reader(self._shape.racks[-1])
         return workload
 
-    async def strike(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
+    async def inject_faults(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
         """Cause faults until `end_s`, including some that aim at groups and transactions."""
         simulation = self._simulation
         profile = self._profile
         shape = self._shape
         others = tuple(kind for kind in kinds if kind not in (*GROUP_KINDS, *TRANSACTION_KINDS))
-        groups = _aimed(kinds, GROUP_KINDS, has_clients=bool(shape.groups))
-        transactions = _aimed(
+        groups = _select_client_faults(kinds, GROUP_KINDS, has_clients=bool(shape.groups))
+        transactions = _select_client_faults(
             kinds, TRANSACTION_KINDS, has_clients=shape.transactions is not None
         )
-        struck = [
-            simulation.chaos(*each, every=profile.every_s, until=end_s)
-            for each in (others, groups, transactions)
-            if each
+        chaos_runs = [
+            simulation.chaos(*kind_group, every=profile.every_s, until=end_s)
+            for kind_group in (others, groups, transactions)
+            if kind_group
         ]
-        for chaos in struck:
+        for chaos in chaos_runs:
             await chaos
-        if not struck:
+        if not chaos_runs:
             await simulation.sleep(end_s - simulation.now)
 
     def _are_all_running(self) -> bool:
         return all(broker.running for broker in self._simulation.brokers)
 
-    async def _restored_voters(self) -> bool:
+    async def _try_restore_voters(self) -> bool:
         """Restore the initial voters. A live quorum must be able to do that (L1).
 
         Returns False if no node can be elected, as would be the case in Kafka. The trial then
@@ -490,7 +499,7 @@ class Trial:
         simulation.note("nobody can be elected: who has the latest voters has no vote")
         return False
 
-    async def _check_core(self) -> None:
+    async def _check_liveness_with_one_broker_down(self) -> None:
         """Kill one broker, and check that the others converge and accept writes without it."""
         simulation = self._simulation
         await simulation.wait_until(self._are_all_running)
@@ -502,10 +511,12 @@ class Trial:
         await simulation.converged(CONVERGE_S, core)
         for topic, count in self._shape.topics.items():
             for index in range(count):
-                await self._write(topic, index, core)
+                await self._check_partition_accepts_write(topic, index, core)
         gone.restart()
 
-    async def _write(self, topic: str, index: int, core: Sequence[int]) -> None:
+    async def _check_partition_accepts_write(
+        self, topic: str, index: int, core: Sequence[int]
+    ) -> None:
         """Write a record with acks=all, if the core has enough in-sync replicas (L5)."""
         simulation = self._simulation
         state = simulation.cluster.describe(topic, index)
@@ -530,7 +541,7 @@ class Trial:
             self._history.ok(send, result.base_offset, int(simulation.now * 1000))
             return
 
-    async def _idle(self) -> None:
+    async def _check_idle_load(self) -> None:
         """Send no requests for a while, and check that the brokers do little work (L9)."""
         loop = self._simulation.loop
         before = loop.steps
@@ -539,24 +550,26 @@ class Trial:
         if wrong is not None:
             raise Violation("L9", wrong)
 
-    async def _judge(self, upkeep: UpkeepWorkload | None) -> None:
+    async def _run_final_checks(self, upkeep: UpkeepWorkload | None) -> None:
         """Check the logs, then the history of the clients, then the expiry of old data."""
         self._simulation.check(no_acked_lost, offsets_monotonic)
         self._check_history()
         if upkeep is not None:
-            await self._wait_expired(upkeep)
+            await self._wait_for_expiry(upkeep)
 
     def _check_history(self) -> None:
         simulation = self._simulation
         history = self._history
         for topic, count in self._shape.topics.items():
             for partition in range(count):
-                found = simulation.cluster.records(topic, partition)
-                pairs = [(record.offset, record.value or b"") for record in found]
+                records = simulation.cluster.records(topic, partition)
+                pairs = [(record.offset, record.value or b"") for record in records]
                 history.final[topic, partition] = pairs
         # The other producers retry without sequence numbers, with several requests in flight.
         idempotent = frozenset(
-            f"p{number}" for number in range(len(self._shape.acks)) if self._idempotent(number)
+            f"p{number}"
+            for number in range(len(self._shape.acks))
+            if self._is_idempotent(number)
         )
         rules = Rules(
             duplicates_allowed=True,
@@ -565,13 +578,19 @@ class Trial:
         )
         anomalies = find_anomalies(history, rules)
         if anomalies and simulation.invariants.model.may_have_lost:
-            anomalies = self._not_permitted(anomalies, rules)
+            anomalies = self._unexplained_anomalies(anomalies, rules)
         if anomalies:
             first = anomalies[0]
-            place = None if first.place is None else TopicPartition(*first.place)
-            raise Violation(first.name, first.text, Subject(place, first.offset))
+            topic_partition = (
+                None
+                if first.topic_partition is None
+                else TopicPartition(*first.topic_partition)
+            )
+            raise Violation(first.name, first.text, Subject(topic_partition, first.offset))
 
-    def _not_permitted(self, anomalies: Sequence[Anomaly], rules: Rules) -> list[Anomaly]:
+    def _unexplained_anomalies(
+        self, anomalies: Sequence[Anomaly], rules: Rules
+    ) -> list[Anomaly]:
         """Return the anomalies that no permitted loss in their own partition explains."""
         model = self._simulation.invariants.model
         lossy = {
@@ -579,8 +598,11 @@ class Trial:
         }
         always = find_anomalies(self._history, replace(rules, loss_allowed=True))
         return [
-            each
-            for each in anomalies
-            if each in always
-            or (each.place is not None and f"{each.place[0]}-{each.place[1]}" not in lossy)
+            anomaly
+            for anomaly in anomalies
+            if anomaly in always
+            or (
+                anomaly.topic_partition is not None
+                and f"{anomaly.topic_partition[0]}-{anomaly.topic_partition[1]}" not in lossy
+            )
         ]

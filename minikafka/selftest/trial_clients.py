@@ -78,8 +78,8 @@ async def run_clients(
     )
     profile = Profile("clients of a test", kinds=(), consumers=consumers, gap_s=gap_s)
 
-    async def repaired(end_s: float) -> None:
+    async def repair_faults_at(end_s: float) -> None:
         await simulation.chaos(until=end_s)
 
     trial = Trial(simulation, profile, shape, patience_s)
-    await trial.run(repaired, seconds, changes_voters=changes_voters)
+    await trial.run(repair_faults_at, seconds, changes_voters=changes_voters)

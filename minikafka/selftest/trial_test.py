@@ -8,7 +8,7 @@ from inspect import signature
 from typing import Any
 
 from minikafka.selftest.profiles import APPLIED, LEDGER
-from minikafka.selftest.trial import drawn_trial
+from minikafka.selftest.trial import draw_trial
 from minikafka.selftest.trial_clients import run_clients
 from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind
 from minikafka.sim.reduction.shrinking import shrink_and_report
@@ -18,7 +18,7 @@ from minikafka.sim.runner.job import Job, Report
 _BROKERS_MIN = 3
 
 
-def shrunk_trial(
+def shrink_trial(
     job: Job, failed: Report, *, seconds: float, write_to: str | None = None
 ) -> str:
     """Return the text about the few faults that a failed trial needs.
@@ -36,7 +36,7 @@ def trial_test(
     seed: int, *, seconds: float, profile: str = "default", mutate: str | None = None
 ) -> WrittenTest:
     """Return the test with the cluster and the clients of a trial, without faults."""
-    drawn = drawn_trial(seed, profile=profile, mutate=mutate)
+    drawn = draw_trial(seed, profile=profile, mutate=mutate)
     shape = drawn.shape
     cluster = {
         "brokers": shape.brokers,
@@ -59,14 +59,16 @@ def trial_test(
         "changes_voters": drawn.changes_voters,
         "patience_s": drawn.patience_s,
     }
-    return _changed(WrittenTest(seed, {}, ()), cluster, clients)
+    return _with_arguments(WrittenTest(seed, {}, ()), cluster, clients)
 
 
-def _changed(
+def _with_arguments(
     test: WrittenTest, cluster: Mapping[str, Any], clients: Mapping[str, Any]
 ) -> WrittenTest:
     """Return the test with other arguments; those with the default value are left out."""
-    defaults = {name: each.default for name, each in signature(run_clients).parameters.items()}
+    defaults = {
+        name: parameter.default for name, parameter in signature(run_clients).parameters.items()
+    }
     defaults.update(acks=[], groups=[])
     return replace(
         test,
@@ -83,9 +85,9 @@ def _changed(
     )
 
 
-def _clients(**changes: Any) -> Edit:
+def _with_client_options(**changes: Any) -> Edit:
     """Return the edit that changes arguments of `run_clients`."""
-    return lambda test: _changed(test, {}, changes)
+    return lambda test: _with_arguments(test, {}, changes)
 
 
 def _without_transactions(test: WrittenTest) -> WrittenTest:
@@ -94,23 +96,25 @@ def _without_transactions(test: WrittenTest) -> WrittenTest:
         for name, count in test.cluster["topics"].items()
         if name not in (LEDGER, APPLIED)
     }
-    return _changed(test, {"topics": topics}, {"transactions": None})
+    return _with_arguments(test, {"topics": topics}, {"transactions": None})
 
 
 def _with_one_group(test: WrittenTest) -> WrittenTest:
-    return _changed(test, {}, {"groups": test.clients.get("groups", [])[-1:]})
+    return _with_arguments(test, {}, {"groups": test.clients.get("groups", [])[-1:]})
 
 
 def _with_consumers(count: int) -> Edit:
     def edit(test: WrittenTest) -> WrittenTest | None:
         has_more = test.clients.get("consumers", 0) > count
-        return _changed(test, {}, {"consumers": count}) if has_more else None
+        return _with_arguments(test, {}, {"consumers": count}) if has_more else None
 
     return edit
 
 
 def _with_acks(start: int, end: int) -> Edit:
-    return lambda test: _changed(test, {}, {"acks": test.clients.get("acks", [])[start:end]})
+    return lambda test: _with_arguments(
+        test, {}, {"acks": test.clients.get("acks", [])[start:end]}
+    )
 
 
 def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
@@ -119,34 +123,38 @@ def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
     if count <= _BROKERS_MIN:
         return None
     racks = test.cluster.get("racks")
-    fewer = _changed(
+    fewer = _with_arguments(
         test, {"brokers": count - 1, "racks": None if racks is None else racks[:-1]}, {}
     )
-    return replace(fewer, faults=tuple(each for each in test.faults if not _names(each, count)))
+    return replace(
+        fewer, faults=tuple(kind for kind in test.faults if not _involves_broker(kind, count))
+    )
 
 
-def _names(kind: RecordedKind, broker: int) -> bool:
+def _involves_broker(kind: RecordedKind, broker: int) -> bool:
     faults = (step.fault for step in kind.steps)
-    return any(not isinstance(each, KindCall) and broker in each.endpoints for each in faults)
+    return any(
+        not isinstance(fault, KindCall) and broker in fault.endpoints for fault in faults
+    )
 
 
 def _with_one_topic(test: WrittenTest) -> WrittenTest:
     topics = dict(test.cluster["topics"])
     topics.pop("events", None)
-    return _changed(test, {"topics": topics}, {})
+    return _with_arguments(test, {"topics": topics}, {})
 
 
 def _with_one_partition(test: WrittenTest) -> WrittenTest:
-    return _changed(test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {})
+    return _with_arguments(test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {})
 
 
 EDITS: tuple[Edit, ...] = (
     _without_transactions,
-    _clients(groups=[], compacted=False),
+    _with_client_options(groups=[], compacted=False),
     _with_one_group,
-    _clients(compacted=False),
-    _clients(core=False),
-    lambda test: _changed(test, {"racks": None}, {"rack": None}),
+    _with_client_options(compacted=False),
+    _with_client_options(core=False),
+    lambda test: _with_arguments(test, {"racks": None}, {"rack": None}),
     _with_consumers(0),
     _with_consumers(1),
     _with_acks(0, 0),
@@ -155,7 +163,7 @@ EDITS: tuple[Edit, ...] = (
     _without_last_broker,
     _with_one_topic,
     _with_one_partition,
-    lambda test: _changed(test, {"replication_factor": None}, {}),
-    _clients(changes_voters=False),
+    lambda test: _with_arguments(test, {"replication_factor": None}, {}),
+    _with_client_options(changes_voters=False),
 )
 """Edits in the order in which they are tried."""

@@ -141,7 +141,7 @@ class _StreamsMember:
                 },
             )
         if changed:
-            self.heartbeats.hurry()
+            self.heartbeats.send_now()
 
     def gone(self) -> None:
         """Give up all tasks and join again."""

@@ -89,7 +89,7 @@ class Admin:
         self._coordinators: dict[Coordinator, int] = {}
         self._others: list[Admin] = []
 
-    def other(self, suffix: str, login: ClientLogin | None = None) -> Admin:
+    def create_sibling(self, suffix: str, login: ClientLogin | None = None) -> Admin:
         """Return a client with another client id, which `close` closes, too."""
         self._others.append(
             Admin(self.simulation, f"{self.name}-{suffix}", self._changes, login)
@@ -98,23 +98,23 @@ class Admin:
 
     # --- checks ------------------------------------------------------------------------------
 
-    def confirm(
+    def expect_at_end(
         self, text: str, read_back: Callable[[], Awaitable[object]], expected: object
     ) -> None:
-        """Store a change that a broker has confirmed (A1)."""
+        """Register a confirmed change, which is read back at the end of the trial (A1)."""
         self._changes.append(ConfirmedChange(f"{self.name}: {text}", read_back, expected, self))
 
-    def require_patience(self, what: str, since_s: float, timeout_ms: int) -> None:
-        """End the run if a broker has given up before a timeout (A2)."""
+    def check_timeout_elapsed(self, what: str, since_s: float, timeout_ms: int) -> None:
+        """Fail the run if a broker timed out too early (A2)."""
         waited_ms = (self.simulation.now - since_s) * 1000
         if waited_ms < timeout_ms - 1:  # brokers count whole milliseconds
             text = f"{self.name}: {what} after {waited_ms:.0f} of {timeout_ms} ms"
             self.simulation.violated("A2", text)
 
-    def require(self, what: str, found: object, expected: object) -> None:
-        """End the run if a response differs from the only right one (A3)."""
-        if found != expected and not self.simulation.invariants.model.may_have_lost:
-            self.simulation.violated("A3", f"{self.name}: {what} is {found}, not {expected}")
+    def check_equal(self, what: str, actual: object, expected: object) -> None:
+        """Fail the run if a value in a response is not the expected one (A3)."""
+        if actual != expected and not self.simulation.invariants.model.may_have_lost:
+            self.simulation.violated("A3", f"{self.name}: {what} is {actual}, not {expected}")
 
     # --- metadata ----------------------------------------------------------------------------
 
@@ -131,12 +131,12 @@ class Admin:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
         return self.image.topics[name].topic_id
 
-    async def spread(self) -> None:
+    async def wait_for_metadata_propagation(self) -> None:
         """Wait until all brokers have the newest metadata; raise TimeoutError after a while."""
         offset = self.image.offset
         brokers = self.simulation.invariants.model.brokers
         async with asyncio.timeout(_ATTEMPTS * _RETRY_S):
-            while any(each.image.offset < offset for each in brokers.values()):  # noqa: ASYNC110
+            while any(broker.image.offset < offset for broker in brokers.values()):  # noqa: ASYNC110
                 await asyncio.sleep(_RETRY_S)
 
     async def create_topic(
@@ -145,7 +145,8 @@ class Admin:
         """Create a topic of this scenario, and return its first partition."""
         configs = {key: str(value) for key, value in (config or {}).items()}
         client = AdminClient(
-            lambda _broker, key, shape, _highest: self.ask(key, shape), timeout_ms=TIMEOUT_MS
+            lambda _broker, key, shape, _highest: self.request(key, shape),
+            timeout_ms=TIMEOUT_MS,
         )
         await client.create_topic(self.name + suffix, partitions, 3, configs)
         return TopicPartition(self.name + suffix, 0)
@@ -154,11 +155,11 @@ class Admin:
         """Set configs of a resource; `kind` is Kafka's number of its type."""
         configs = [{"name": key, "value": str(value)} for key, value in config.items()]
         resource = {"resource_type": kind, "resource_name": name, "configs": configs}
-        await self.ask(ApiKey.INCREMENTAL_ALTER_CONFIGS, {"resources": [resource]})
+        await self.request(ApiKey.INCREMENTAL_ALTER_CONFIGS, {"resources": [resource]})
 
     # --- requests ----------------------------------------------------------------------------
 
-    async def ask(
+    async def request(
         self,
         key: ApiKey,
         request: Shape | object,
@@ -167,7 +168,7 @@ class Admin:
         *,
         allowed: Collection[ErrorCode] = (),
     ) -> Any:
-        """Send a request in a drawn version, and again after temporary errors.
+        """Send a request with a random API version, and retry it after retriable errors.
 
         Args:
             versions: the oldest version, or the oldest and the newest.
@@ -182,10 +183,12 @@ class Admin:
         if isinstance(request, Mapping):
             request = build_request(key, version, request)
         if self.draws.random() < _INJECTED and key is not ApiKey.API_VERSIONS:
-            await self._refused_by_rule(key, version, request, await self.broker(to))
+            await self._send_with_injected_error(
+                key, version, request, await self.resolve_broker(to)
+            )
         for attempt in range(1, _ATTEMPTS + 1):
             try:
-                return await self._once(key, version, request, to, allowed)
+                return await self._send_once(key, version, request, to, allowed)
             except KafkaError as error:
                 self._coordinators.clear()
                 is_over = attempt == _ATTEMPTS or error.code is ErrorCode.REQUEST_TIMED_OUT
@@ -194,7 +197,7 @@ class Admin:
             await asyncio.sleep(_RETRY_S)
         raise AssertionError("the last attempt returns or raises")
 
-    async def refused(
+    async def expect_error(
         self,
         code: ErrorCode,
         key: ApiKey,
@@ -203,10 +206,10 @@ class Admin:
         versions: tuple[int, int] | int = 0,
     ) -> None:
         """Send a request that must fail with this error (A3)."""
-        response = await self.ask(key, request, to, versions, allowed=(code,))
-        self.require(f"the error of {key.name}", set(error_codes(response)), {code})
+        response = await self.request(key, request, to, versions, allowed=(code,))
+        self.check_equal(f"the error of {key.name}", set(error_codes(response)), {code})
 
-    async def _once(
+    async def _send_once(
         self,
         key: ApiKey,
         version: int,
@@ -214,18 +217,18 @@ class Admin:
         to: Target,
         allowed: Collection[ErrorCode],
     ) -> Any:
-        connection = await self.connection(await self.broker(to))
+        connection = await self.connection(await self.resolve_broker(to))
         sent_s = self.simulation.now
         response = await connection.request(key, version, request)
         self.simulation.operations += 1
         for code in error_codes(response):
             if code is ErrorCode.REQUEST_TIMED_OUT and key in _OWN_TIMEOUT:
-                self.require_patience(f"{key.name} timed out", sent_s, TIMEOUT_MS)
+                self.check_timeout_elapsed(f"{key.name} timed out", sent_s, TIMEOUT_MS)
             if code not in allowed:
                 raise KafkaError(code, f"{key.name} v{version}")
         return response
 
-    async def _refused_by_rule(
+    async def _send_with_injected_error(
         self, key: ApiKey, version: int, request: object, broker: int
     ) -> None:
         """Let a fault rule refuse a request. The broker closes the connection or responds."""
@@ -239,16 +242,18 @@ class Admin:
                 if not fault.fired:
                     raise
 
-    async def broker(self, to: Target) -> int:
+    async def resolve_broker(self, to: Target) -> int:
         """Return the id of the broker that gets a request."""
         if to is None:
-            brokers = [each.id for each in self.simulation.brokers if each.running]
+            brokers = [broker.id for broker in self.simulation.brokers if broker.running]
             return self.draws.choice(brokers or [1])
         if isinstance(to, Coordinator):
             if to not in self._coordinators:
                 shape = {"key_type": to.key_type, "key": to.key, "coordinator_keys": [to.key]}
-                found = await self.ask(ApiKey.FIND_COORDINATOR, shape, None, 1)
-                self._coordinators[to] = getattr(found, "coordinators", [found])[0].node_id
+                response = await self.request(ApiKey.FIND_COORDINATOR, shape, None, 1)
+                self._coordinators[to] = getattr(response, "coordinators", [response])[
+                    0
+                ].node_id
             return self._coordinators[to]
         if isinstance(to, TopicPartition):
             state = self.image.partition(to)
@@ -280,8 +285,8 @@ class Admin:
 def error_codes(entity: Any) -> Iterator[ErrorCode]:
     """Yield all errors in a response."""
     if isinstance(entity, list | tuple):
-        for each in entity:
-            yield from error_codes(each)
+        for item in entity:
+            yield from error_codes(item)
         return
     names: Sequence[str] = getattr(entity, "__struct_fields__", ())
     if dataclasses.is_dataclass(entity):
@@ -301,53 +306,63 @@ def batch_of_keys(admin: Admin, keys: Sequence[bytes], value: bytes, **more: Any
     return build_batch(records, **more)
 
 
-def produce_of(
-    admin: Admin, place: TopicPartition, data: bytes, transactional_id: str | None = None
+def build_produce_request(
+    admin: Admin, partition: TopicPartition, data: bytes, transactional_id: str | None = None
 ) -> ProduceRequest:
     """Return a request with acks=all."""
-    part = ProducePartition(place.partition, memoryview(data))
-    topic = ProduceTopic(place.topic, admin.topic_id(place.topic), [part])
+    part = ProducePartition(partition.partition, memoryview(data))
+    topic = ProduceTopic(partition.topic, admin.topic_id(partition.topic), [part])
     return ProduceRequest(transactional_id, -1, TIMEOUT_MS, [topic])
 
 
-async def produce(admin: Admin, place: TopicPartition, batch: Batch, oldest: int = 7) -> int:
+async def produce(
+    admin: Admin, partition: TopicPartition, batch: Batch, oldest: int = 7
+) -> int:
     """Write a batch, and return its offset. A retry may have written a copy before it."""
-    request = produce_of(admin, place, bytes(batch.view))
-    response = await admin.ask(ApiKey.PRODUCE, request, place, oldest)
+    request = build_produce_request(admin, partition, bytes(batch.view))
+    response = await admin.request(ApiKey.PRODUCE, request, partition, oldest)
     return int(response.topics[0].partitions[0].base_offset)
 
 
-def fetch_of(admin: Admin, place: TopicPartition, offset: int, **more: Any) -> FetchRequest:
+def build_fetch_request(
+    admin: Admin, partition: TopicPartition, offset: int, **more: Any
+) -> FetchRequest:
     """Return a request for one partition; `more` has the fields of the request."""
-    part = FetchPartition(place.partition, fetch_offset=offset, max_bytes=_MEGABYTE)
+    part = FetchPartition(partition.partition, fetch_offset=offset, max_bytes=_MEGABYTE)
     return FetchRequest(
-        topics=[FetchTopic(place.topic, admin.topic_id(place.topic), [part])], **more
+        topics=[FetchTopic(partition.topic, admin.topic_id(partition.topic), [part])], **more
     )
 
 
-async def read_all(admin: Admin, place: TopicPartition) -> dict[int, DecodedRecord]:
+async def read_all(admin: Admin, partition: TopicPartition) -> dict[int, DecodedRecord]:
     """Return what a read_committed consumer receives, by offset."""
-    found: dict[int, DecodedRecord] = {}
-    offset = await list_offset(admin, place, -2)
-    end = await list_offset(admin, place, -1)
+    by_offset: dict[int, DecodedRecord] = {}
+    offset = await list_offset(admin, partition, -2)
+    end = await list_offset(admin, partition, -1)
     while offset < end:
-        request = fetch_of(admin, place, offset, isolation_level=1)
-        result = (await admin.ask(ApiKey.FETCH, request, place, 10)).topics[0].partitions[0]
+        request = build_fetch_request(admin, partition, offset, isolation_level=1)
+        result = (
+            (await admin.request(ApiKey.FETCH, request, partition, 10)).topics[0].partitions[0]
+        )
         batches = whole_batches(result.records)
         for batch in without_aborted(batches, result.aborted_transactions or ()):
             records = () if batch.is_control else decode_records(batch)
-            found |= {each.offset: each for each in records if each.offset >= offset}
+            by_offset |= {
+                record.offset: record for record in records if record.offset >= offset
+            }
         offset = batches[-1].next_offset if batches else end
-    return found
+    return by_offset
 
 
-async def list_offset(admin: Admin, place: TopicPartition, timestamp: int) -> int:
+async def list_offset(admin: Admin, partition: TopicPartition, timestamp: int) -> int:
     """Return the offset for a time, or for one of Kafka's negative numbers."""
-    asked = {"partition_index": place.partition, "current_leader_epoch": -1}
+    asked = {"partition_index": partition.partition, "current_leader_epoch": -1}
     shape = {
         "replica_id": -1,
         "isolation_level": 1,
-        "topics": [{"name": place.topic, "partitions": [asked | {"timestamp": timestamp}]}],
+        "topics": [{"name": partition.topic, "partitions": [asked | {"timestamp": timestamp}]}],
     }
-    response = await admin.ask(ApiKey.LIST_OFFSETS, shape, place, 5 if timestamp > -3 else 11)
+    response = await admin.request(
+        ApiKey.LIST_OFFSETS, shape, partition, 5 if timestamp > -3 else 11
+    )
     return int(response.topics[0].partitions[0].offset)

@@ -54,20 +54,21 @@ class AdminWorkload:
         draws = Random(f"{self._simulation.seed}:admin")  # noqa: S311 - reproducible
         order = cycle(draws.sample(SCENARIOS, len(SCENARIOS)))
 
-        async def work() -> None:
+        async def run_scenarios() -> None:
             while self._simulation.now < end_s:
                 await self.run(next(order))
                 await asyncio.sleep(draws.uniform(0.1, 1.0))
 
         host = self._simulation.host(_HOST)
-        self._tasks = [host.spawn(work(), name=_HOST) for _ in range(_AT_ONCE)]
+        self._tasks = [host.spawn(run_scenarios(), name=_HOST) for _ in range(_AT_ONCE)]
 
-    async def run(self, steps: Callable[[Admin], Awaitable[None]]) -> None:
+    async def run(self, scenario: Callable[[Admin], Awaitable[None]]) -> None:
         """Run one scenario, up to its first request that fails."""
-        name = f"{steps.__name__}-{next(self._numbers)}"
+        # The name seeds the client's random choices, so renaming a scenario changes every trial.
+        name = f"{scenario.__name__}-{next(self._numbers)}"
         admin = Admin(self._simulation, name, self._changes)
         try:
-            await steps(admin)
+            await scenario(admin)
         except (KafkaError, ConnectionLost, TimeoutError) as error:
             self.ended_early[name] = repr(error)
             self._simulation.note(f"{name} ends early: {error!r}")
@@ -84,27 +85,27 @@ class AdminWorkload:
             await broker.stop()
             broker.restart()
             await simulation.converged(patience_s)
-            await simulation.host(_HOST).spawn(self._check_promises(), name=_HOST)
-        self._check_state()
+            await simulation.host(_HOST).spawn(self._check_confirmed_changes(), name=_HOST)
+        self._check_broker_invariants()
 
-    async def _check_promises(self) -> None:
+    async def _check_confirmed_changes(self) -> None:
         for text, read_back, expected, admin in self._changes:
-            found: object = None
+            actual: object = None
             for _ in range(_READ_ATTEMPTS):
                 try:
-                    found = await read_back()
+                    actual = await read_back()
                     break
                 except (KafkaError, ConnectionLost) as error:
-                    found = error
+                    actual = error
                     await asyncio.sleep(1)
                 finally:
                     await admin.close()
-            if found != expected and not self._simulation.invariants.model.may_have_lost:
+            if actual != expected and not self._simulation.invariants.model.may_have_lost:
                 self._simulation.violated(
-                    "A1", f"{text}: {found!r}, but {expected!r} was confirmed"
+                    "A1", f"{text}: {actual!r}, but {expected!r} was confirmed"
                 )
 
-    def _check_state(self) -> None:
+    def _check_broker_invariants(self) -> None:
         """Run the checks that logs and coordinators have for their own state (A1)."""
         if self._simulation.invariants.model.may_have_lost:
             return

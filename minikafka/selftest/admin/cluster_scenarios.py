@@ -16,9 +16,9 @@ from minikafka.selftest.admin.admin_client import (
     Admin,
     Coordinator,
     batch_of_keys,
-    fetch_of,
+    build_fetch_request,
+    build_produce_request,
     produce,
-    produce_of,
 )
 
 _LOGGERS = 8
@@ -31,20 +31,22 @@ _UNKNOWN_NODE = 99
 
 async def described_cluster(admin: Admin) -> None:
     """Read the brokers, the quorum, the features and the configs, as tools do."""
-    broker = await admin.broker(None)
+    broker = await admin.resolve_broker(None)
     software = {"client_software_name": "trial", "client_software_version": "1"}
-    cluster_id = (await admin.ask(ApiKey.METADATA, {"topics": []}, broker, 2)).cluster_id
+    cluster_id = (await admin.request(ApiKey.METADATA, {"topics": []}, broker, 2)).cluster_id
     reached = {"cluster_id": cluster_id, "node_id": broker}
-    await admin.ask(ApiKey.API_VERSIONS, software | reached, broker, 3)
+    await admin.request(ApiKey.API_VERSIONS, software | reached, broker, 3)
     shape = {"include_cluster_authorized_operations": True, "include_fenced_brokers": True}
-    found = await admin.ask(ApiKey.DESCRIBE_CLUSTER, shape | {"endpoint_type": 1}, None, 2)
-    ids = [each.id for each in admin.simulation.brokers]
-    admin.require("the list of brokers", sorted(b.broker_id for b in found.brokers), ids)
+    response = await admin.request(
+        ApiKey.DESCRIBE_CLUSTER, shape | {"endpoint_type": 1}, None, 2
+    )
+    ids = [host.id for host in admin.simulation.brokers]
+    admin.check_equal("the list of brokers", sorted(b.broker_id for b in response.brokers), ids)
     topic = {"topic_name": METADATA_PARTITION.topic, "partitions": [{"partition_index": 0}]}
-    await admin.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
-    await admin.ask(ApiKey.LIST_CONFIG_RESOURCES, {"resource_types": []})
+    await admin.request(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
+    await admin.request(ApiKey.LIST_CONFIG_RESOURCES, {"resource_types": []})
     everything = {"topics": [], "response_partition_limit": 5, "cursor": None}
-    await admin.ask(ApiKey.DESCRIBE_TOPIC_PARTITIONS, everything)
+    await admin.request(ApiKey.DESCRIBE_TOPIC_PARTITIONS, everything)
     resources = [
         {"resource_type": kind, "resource_name": name, "configuration_keys": ["num.io.threads"]}
         for kind, name in (
@@ -53,15 +55,17 @@ async def described_cluster(admin: Admin) -> None:
             (_LOGGERS, str(broker)),
         )
     ]
-    await admin.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": resources}, broker)
+    await admin.request(ApiKey.DESCRIBE_CONFIGS, {"resources": resources}, broker)
     update = {"feature": "group.version", "max_version_level": 1, "upgrade_type": 1}
-    await admin.ask(
+    await admin.request(
         ApiKey.UPDATE_FEATURES, {"feature_updates": [update], "timeout": TIMEOUT_MS}
     )
     unknown = ErrorCode.BROKER_ID_NOT_REGISTERED
-    await admin.refused(unknown, ApiKey.UNREGISTER_BROKER, {"broker_id": _UNKNOWN_NODE})
+    await admin.expect_error(unknown, ApiKey.UNREGISTER_BROKER, {"broker_id": _UNKNOWN_NODE})
     unknown = ErrorCode.CONTROLLER_ID_NOT_REGISTERED
-    await admin.refused(unknown, ApiKey.UNREGISTER_CONTROLLER, {"controller_id": _UNKNOWN_NODE})
+    await admin.expect_error(
+        unknown, ApiKey.UNREGISTER_CONTROLLER, {"controller_id": _UNKNOWN_NODE}
+    )
 
 
 async def client_metrics(admin: Admin) -> None:
@@ -71,22 +75,24 @@ async def client_metrics(admin: Admin) -> None:
 
     async def is_listed() -> bool:
         shape = {"resource_types": [_CLIENT_METRICS]}
-        found = await admin.ask(ApiKey.LIST_CONFIG_RESOURCES, shape)
-        return any(each.resource_name == admin.name for each in found.config_resources)
+        response = await admin.request(ApiKey.LIST_CONFIG_RESOURCES, shape)
+        return any(
+            resource.resource_name == admin.name for resource in response.config_resources
+        )
 
-    admin.confirm("the subscription exists", is_listed, True)
-    await admin.spread()
-    broker = await admin.broker(None)
+    admin.expect_at_end("the subscription exists", is_listed, True)
+    await admin.wait_for_metadata_propagation()
+    broker = await admin.resolve_broker(None)
     instance = {"client_instance_id": uuid.UUID(int=admin.draws.getrandbits(128))}
-    found = await admin.ask(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, instance, broker)
-    admin.require("the interval of the metrics", found.push_interval.total_seconds(), 1)
-    push = {"subscription_id": found.subscription_id, "terminating": True, "metrics": b""}
-    await admin.ask(ApiKey.PUSH_TELEMETRY, instance | push, broker)
+    response = await admin.request(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, instance, broker)
+    admin.check_equal("the interval of the metrics", response.push_interval.total_seconds(), 1)
+    push = {"subscription_id": response.subscription_id, "terminating": True, "metrics": b""}
+    await admin.request(ApiKey.PUSH_TELEMETRY, instance | push, broker)
 
 
 async def quotas(admin: Admin) -> None:
     """Limit a client, and exceed its limits."""
-    place = await admin.create_topic()
+    partition = await admin.create_topic()
     limits = {
         "producer_byte_rate": 100.0,
         "consumer_byte_rate": 100.0,
@@ -95,20 +101,27 @@ async def quotas(admin: Admin) -> None:
     }
     entity = [{"entity_type": "client-id", "entity_name": admin.name}]
     ops = [{"key": key, "value": value} for key, value in limits.items()]
-    await admin.ask(ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [{"entity": entity, "ops": ops}]})
+    await admin.request(
+        ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [{"entity": entity, "ops": ops}]}
+    )
 
-    async def stored() -> dict[str, float]:
+    async def describe_quotas() -> dict[str, float]:
         match = {"entity_type": "client-id", "match_type": 0, "match": admin.name}
-        reader = admin.other("reader")
-        found = await reader.ask(ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [match]})
-        return {each.key: each.value for entry in found.entries for each in entry.values}
+        reader = admin.create_sibling("reader")
+        response = await reader.request(ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [match]})
+        return {quota.key: quota.value for entry in response.entries for quota in entry.values}
 
-    admin.confirm("the quotas", stored, limits)
-    await admin.spread()
+    admin.expect_at_end("the quotas", describe_quotas, limits)
+    await admin.wait_for_metadata_propagation()
     for _ in range(2):
-        await produce(admin, place, batch_of_keys(admin, [b"k"], b"v" * 380))
+        await produce(admin, partition, batch_of_keys(admin, [b"k"], b"v" * 380))
     for _ in range(2):
-        await admin.ask(ApiKey.FETCH, fetch_of(admin, place, 1, session_epoch=0), place, 8)
+        await admin.request(
+            ApiKey.FETCH,
+            build_fetch_request(admin, partition, 1, session_epoch=0),
+            partition,
+            8,
+        )
     await admin.create_topic("-more", 2)
 
 
@@ -117,18 +130,18 @@ async def scram_users(admin: Admin) -> None:
     secret = {"iterations": 4_096, "salt": b"salt", "salted_password": b"p" * 32}
     key = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
     for mechanism in (1, 2):
-        await admin.ask(
+        await admin.request(
             key, {"upsertions": [{"name": admin.name, "mechanism": mechanism, **secret}]}
         )
-    await admin.ask(key, {"deletions": [{"name": admin.name, "mechanism": 1}]})
+    await admin.request(key, {"deletions": [{"name": admin.name, "mechanism": 1}]})
 
-    async def mechanisms() -> list[int]:
+    async def describe_mechanisms() -> list[int]:
         shape = {"users": admin.draws.choice((None, [{"name": admin.name}]))}
-        found = await admin.ask(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, shape)
-        own = [each for each in found.results if each.user == admin.name]
-        return [info.mechanism for each in own for info in each.credential_infos]
+        response = await admin.request(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, shape)
+        own = [result for result in response.results if result.user == admin.name]
+        return [info.mechanism for result in own for info in result.credential_infos]
 
-    admin.confirm("the mechanisms of the user", mechanisms, [2])
+    admin.expect_at_end("the mechanisms of the user", describe_mechanisms, [2])
 
 
 async def delegation_tokens(admin: Admin) -> None:
@@ -136,30 +149,34 @@ async def delegation_tokens(admin: Admin) -> None:
     renewer = {"principal_type": "User", "principal_name": admin.name}
     create = {"renewers": [renewer], "max_lifetime": -1}
     anonymous = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
-    await admin.refused(anonymous, ApiKey.CREATE_DELEGATION_TOKEN, create)
+    await admin.expect_error(anonymous, ApiKey.CREATE_DELEGATION_TOKEN, create)
     try:
-        await admin.other("thief", password_login("PLAIN", "app", "wrong")).connection(1)
-        admin.require("the result of a wrong password", "a login", "an error")
+        await admin.create_sibling("thief", password_login("PLAIN", "app", "wrong")).connection(
+            1
+        )
+        admin.check_equal("the result of a wrong password", "a login", "an error")
     except KafkaError as error:
-        admin.require("its error", error.code, ErrorCode.SASL_AUTHENTICATION_FAILED)
-    user = admin.other("user", password_login("PLAIN", "app", "secret"))
-    kept, gone = [await user.ask(ApiKey.CREATE_DELEGATION_TOKEN, create) for _ in range(2)]
-    await user.ask(ApiKey.RENEW_DELEGATION_TOKEN, {"hmac": kept.hmac, "renew_period": 10**7})
-    await user.ask(
+        admin.check_equal("its error", error.code, ErrorCode.SASL_AUTHENTICATION_FAILED)
+    user = admin.create_sibling("user", password_login("PLAIN", "app", "secret"))
+    kept, gone = [await user.request(ApiKey.CREATE_DELEGATION_TOKEN, create) for _ in range(2)]
+    await user.request(
+        ApiKey.RENEW_DELEGATION_TOKEN, {"hmac": kept.hmac, "renew_period": 10**7}
+    )
+    await user.request(
         ApiKey.EXPIRE_DELEGATION_TOKEN, {"hmac": gone.hmac, "expiry_time_period": -1}
     )
 
-    async def tokens() -> set[str]:
+    async def describe_token_ids() -> set[str]:
         shape = {"owners": admin.draws.choice((None, [renewer]))}
-        found = await user.ask(ApiKey.DESCRIBE_DELEGATION_TOKEN, shape)
-        return {each.token_id for each in found.tokens} & {kept.token_id, gone.token_id}
+        response = await user.request(ApiKey.DESCRIBE_DELEGATION_TOKEN, shape)
+        return {token.token_id for token in response.tokens} & {kept.token_id, gone.token_id}
 
-    admin.confirm("the tokens", tokens, {kept.token_id})
+    admin.expect_at_end("the tokens", describe_token_ids, {kept.token_id})
 
 
 async def permissions(admin: Admin) -> None:
     """Deny all access to a topic, a group and a transactional id, and then allow the last one."""
-    place = await admin.create_topic()
+    partition = await admin.create_topic()
     kinds = (ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)
     denial = {"operation": Operation.ALL.value, "permission_type": _DENY}
     acl = {"resource_name": admin.name, "resource_pattern_type": _LITERAL, **denial}
@@ -175,37 +192,48 @@ async def permissions(admin: Admin) -> None:
     }
     creations.append(cluster | {"permission_type": _ALLOW})
     creations += [
-        cluster | {"operation": each.value} for each in (Operation.CREATE, Operation.DELETE)
+        cluster | {"operation": operation.value}
+        for operation in (Operation.CREATE, Operation.DELETE)
     ]
-    await admin.ask(ApiKey.CREATE_ACLS, {"creations": creations})
-    await admin.spread()
-    for key, request, version in _uses_of_topic(admin, place):
+    await admin.request(ApiKey.CREATE_ACLS, {"creations": creations})
+    await admin.wait_for_metadata_propagation()
+    for key, request, version in _requests_needing_topic_acl(admin, partition):
         to = Coordinator(f"{admin.name}-free") if key is ApiKey.OFFSET_FETCH else None
-        await admin.refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED, key, request, to, version)
-    for key, request, version in _uses_of_group(admin.name):
-        await admin.refused(ErrorCode.GROUP_AUTHORIZATION_FAILED, key, request, None, version)
+        await admin.expect_error(
+            ErrorCode.TOPIC_AUTHORIZATION_FAILED, key, request, to, version
+        )
+    for key, request, version in _requests_needing_group_acl(admin.name):
+        await admin.expect_error(
+            ErrorCode.GROUP_AUTHORIZATION_FAILED, key, request, None, version
+        )
     code = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-    await admin.refused(code, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": [admin.name]})
-    await admin.refused(code, ApiKey.ADD_PARTITIONS_TO_TXN, {
+    await admin.expect_error(
+        code, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": [admin.name]}
+    )
+    await admin.expect_error(code, ApiKey.ADD_PARTITIONS_TO_TXN, {
         "v3_and_below_transactional_id": admin.name,
-        "v3_and_below_topics": [{"name": place.topic, "partitions": [0]}],
+        "v3_and_below_topics": [{"name": partition.topic, "partitions": [0]}],
     }, None, (0, 3))  # fmt: skip
     own = {"resource_name_filter": admin.name, "pattern_type_filter": _LITERAL, **denial}
     last = {"resource_type_filter": kinds[-1].value, **own}
-    await admin.ask(ApiKey.DELETE_ACLS, {"filters": [last]})
+    await admin.request(ApiKey.DELETE_ACLS, {"filters": [last]})
 
-    async def denied() -> list[int]:
+    async def denied_resource_types() -> list[int]:
         shape = {"resource_type_filter": ResourceType.ANY.value, **own}
-        found = await admin.ask(ApiKey.DESCRIBE_ACLS, shape)
-        return sorted(each.resource_type for each in found.resources)
+        response = await admin.request(ApiKey.DESCRIBE_ACLS, shape)
+        return sorted(resource.resource_type for resource in response.resources)
 
-    admin.confirm("the types of the denied resources", denied, list(kinds[:-1]))
+    admin.expect_at_end(
+        "the types of the denied resources", denied_resource_types, list(kinds[:-1])
+    )
 
 
-def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, object, int]]:
+def _requests_needing_topic_acl(
+    admin: Admin, partition: TopicPartition
+) -> list[tuple[ApiKey, object, int]]:
     """Return requests that need a permission for a topic, each with its oldest version."""
-    name = place.topic
-    topic_id = admin.topic_id(place.topic)
+    name = partition.topic
+    topic_id = admin.topic_id(partition.topic)
     group = f"{admin.name}-free"
     parts = {"topics": [{"name": name, "partitions": [{"partition_index": 0}]}]}
     numbers = {"topics": [{"name": name, "partition_indexes": [0]}]}
@@ -216,8 +244,8 @@ def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, ob
     fetched = {"name": name, "topic_id": topic_id, "partition_indexes": [0]}
     joining = {"group_id": group, "member_id": "m", "subscribed_topic_names": [name]}
     return [
-        (ApiKey.PRODUCE, produce_of(admin, place, data), 3),
-        (ApiKey.FETCH, fetch_of(admin, place, 0), 4),
+        (ApiKey.PRODUCE, build_produce_request(admin, partition, data), 3),
+        (ApiKey.FETCH, build_fetch_request(admin, partition, 0), 4),
         (ApiKey.LIST_OFFSETS, {"replica_id": -1, **parts}, 1),
         (ApiKey.METADATA, {"topics": [{"name": name}]}, 0),
         (ApiKey.DESCRIBE_TOPIC_PARTITIONS, {"topics": [{"name": name}], "cursor": None}, 0),
@@ -242,7 +270,7 @@ def _uses_of_topic(admin: Admin, place: TopicPartition) -> list[tuple[ApiKey, ob
     ]
 
 
-def _uses_of_group(name: str) -> list[tuple[ApiKey, Shape, int]]:
+def _requests_needing_group_acl(name: str) -> list[tuple[ApiKey, Shape, int]]:
     """Return requests that need a permission for a group, each with its oldest version."""
     group = {"group_id": name}
     groups = {"groups": [{"group_id": name, "topics": None}]}

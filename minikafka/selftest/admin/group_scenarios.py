@@ -53,13 +53,13 @@ class HeartbeatMember:
         self._admin = admin
         self._key = key
         self._joining = joining
-        self.who: dict[str, Any] = {"group_id": admin.name, "member_id": name}
+        self.identity: dict[str, Any] = {"group_id": admin.name, "member_id": name}
         self.epoch = 0
         self.assigned: dict[TopicId, list[int]] = {}
 
-    async def beat(self, **changes: object) -> None:
+    async def heartbeat(self, **changes: object) -> None:
         """Send a heartbeat; the first one joins the group."""
-        shape: dict[str, object] = {**self.who, "member_epoch": self.epoch}
+        shape: dict[str, object] = {**self.identity, "member_epoch": self.epoch}
         shape |= {"subscribed_topic_names": None} if self.epoch else self._joining
         if self._key is ApiKey.CONSUMER_GROUP_HEARTBEAT:
             shape["rebalance_timeout"] = -1 if self.epoch else _REBALANCE_MS
@@ -68,11 +68,11 @@ class HeartbeatMember:
                 {"topic_id": topic_id, "partitions": numbers}
                 for topic_id, numbers in self.assigned.items()
             ]
-        found = await self._admin.ask(self._key, shape | changes, self._admin.group, 1)
-        self.epoch = found.member_epoch
-        if found.assignment is not None:
-            topics = found.assignment.topic_partitions
-            self.assigned = {each.topic_id: list(each.partitions) for each in topics}
+        response = await self._admin.request(self._key, shape | changes, self._admin.group, 1)
+        self.epoch = response.member_epoch
+        if response.assignment is not None:
+            topics = response.assignment.topic_partitions
+            self.assigned = {topic.topic_id: list(topic.partitions) for topic in topics}
 
 
 class _ClassicMember:
@@ -80,7 +80,7 @@ class _ClassicMember:
 
     def __init__(self, admin: Admin, instance_id: str | None = None) -> None:
         self._admin = admin
-        self.who: dict[str, Any] = {
+        self.identity: dict[str, Any] = {
             "group_id": admin.name,
             "member_id": "",
             "group_instance_id": instance_id,
@@ -100,91 +100,102 @@ class _ClassicMember:
         }
         required = (ErrorCode.MEMBER_ID_REQUIRED,)
         for allowed in (required, ()):
-            found = await admin.ask(
-                ApiKey.JOIN_GROUP, self.who | shape, admin.group, 5, allowed=allowed
+            response = await admin.request(
+                ApiKey.JOIN_GROUP, self.identity | shape, admin.group, 5, allowed=allowed
             )
-            self.who["member_id"], self._generation = found.member_id, found.generation_id
-            if not found.error_code:
+            self.identity["member_id"] = response.member_id
+            self._generation = response.generation_id
+            if not response.error_code:
                 break
         if not syncs:
             return
         own = {
-            "member_id": found.member_id,
+            "member_id": response.member_id,
             "assignment": assignment_bytes(1, [(_ORDERS, (0,))]),
         }
-        await self.ask(
+        await self.send_request(
             ApiKey.SYNC_GROUP,
             protocol_type="consumer",
             protocol_name="range",
-            assignments=[own] if found.leader == found.member_id else [],
+            assignments=[own] if response.leader == response.member_id else [],
         )
 
-    async def ask(self, key: ApiKey, **more: object) -> None:
+    async def send_request(self, key: ApiKey, **more: object) -> None:
         """Send a request of the member's generation. The group may be rebalancing."""
-        shape = self.who | {"generation_id": self._generation} | more
+        shape = self.identity | {"generation_id": self._generation} | more
         busy = (ErrorCode.REBALANCE_IN_PROGRESS,)
-        await self._admin.ask(key, shape, self._admin.group, 3, allowed=busy)
+        await self._admin.request(key, shape, self._admin.group, 3, allowed=busy)
 
     async def leave(self) -> None:
         """Leave; a static member is removed by its instance id, as by an administrator."""
-        instance_id = self.who["group_instance_id"]
-        member_id = "" if instance_id else self.who["member_id"]
+        instance_id = self.identity["group_instance_id"]
+        member_id = "" if instance_id else self.identity["member_id"]
         members = [{"member_id": member_id, "group_instance_id": instance_id}]
         shape = {"group_id": self._admin.name, "members": members}
-        await self._admin.ask(ApiKey.LEAVE_GROUP, shape, self._admin.group, 3)
+        await self._admin.request(ApiKey.LEAVE_GROUP, shape, self._admin.group, 3)
 
 
 async def delete_group(admin: Admin) -> None:
     """Delete the scenario's group, which has no members."""
-    await admin.ask(ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, admin.group)
+    await admin.request(ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, admin.group)
 
     async def is_listed() -> bool:
-        found = await admin.ask(ApiKey.LIST_GROUPS, {}, admin.group)
-        return any(each.group_id == admin.name for each in found.groups)
+        response = await admin.request(ApiKey.LIST_GROUPS, {}, admin.group)
+        return any(group.group_id == admin.name for group in response.groups)
 
-    admin.confirm("the deleted group is listed", is_listed, False)
-    admin.confirm("its offsets", partial(_offsets, admin), {})
+    admin.expect_at_end("the deleted group is listed", is_listed, False)
+    admin.expect_at_end("its offsets", partial(_fetch_committed_offsets, admin), {})
 
 
-async def _commit(admin: Admin, topics: list[str], who: Shape, oldest: int = 2) -> None:
+async def _commit_offsets(
+    admin: Admin, topics: list[str], identity: Shape, oldest: int = 2
+) -> None:
     part = {"partition_index": 0, "committed_offset": 7, "committed_leader_epoch": -1}
-    named = [{"name": each, "topic_id": admin.topic_id(each)} for each in topics]
+    named = [{"name": topic, "topic_id": admin.topic_id(topic)} for topic in topics]
     shape = {
         "group_id": admin.name,
         "generation_id_or_member_epoch": -1,
         "retention_time": admin.draws.choice((-1, 10**9)),
-        "topics": [each | {"partitions": [part]} for each in named],
-        **who,
+        "topics": [topic | {"partitions": [part]} for topic in named],
+        **identity,
     }
-    await admin.ask(ApiKey.OFFSET_COMMIT, shape, admin.group, oldest)
+    await admin.request(ApiKey.OFFSET_COMMIT, shape, admin.group, oldest)
 
 
-async def _offsets(admin: Admin) -> dict[TopicId, int]:
+async def _fetch_committed_offsets(admin: Admin) -> dict[TopicId, int]:
     """Return the offsets of the scenario's group in the first partition of each topic."""
     group = {"group_id": admin.name, "topics": None}
-    found = await admin.ask(ApiKey.OFFSET_FETCH, group | {"groups": [group]}, admin.group, 2)
+    response = await admin.request(
+        ApiKey.OFFSET_FETCH, group | {"groups": [group]}, admin.group, 2
+    )
     return {
-        getattr(each, "topic_id", None) or admin.topic_id(each.name): (
-            each.partitions[0].committed_offset
+        getattr(topic, "topic_id", None) or admin.topic_id(topic.name): (
+            topic.partitions[0].committed_offset
         )
-        for each in getattr(found, "groups", [found])[0].topics
+        for topic in getattr(response, "groups", [response])[0].topics
     }
 
 
 async def deleted_offsets(admin: Admin) -> None:
     """Commit offsets without a member, and delete some: by request, or with their topic."""
     own = (await admin.create_topic()).topic
-    await _commit(admin, [_ORDERS, _EVENTS, own], {})
-    topics = [{"name": each, "partitions": [{"partition_index": 0}]} for each in (_EVENTS, own)]
+    await _commit_offsets(admin, [_ORDERS, _EVENTS, own], {})
+    topics = [
+        {"name": topic, "partitions": [{"partition_index": 0}]} for topic in (_EVENTS, own)
+    ]
     if admin.draws.random() < 0.5:
-        await admin.ask(
+        await admin.request(
             ApiKey.OFFSET_DELETE, {"group_id": admin.name, "topics": topics}, admin.group
         )
-        admin.confirm("the offsets", partial(_offsets, admin), {admin.topic_id(_ORDERS): 7})
+        admin.expect_at_end(
+            "the offsets",
+            partial(_fetch_committed_offsets, admin),
+            {admin.topic_id(_ORDERS): 7},
+        )
     else:
         await delete_group(admin)
     shape = {"topics": [{"name": own}], "topic_names": [own], "timeout": TIMEOUT_MS}
-    await admin.ask(ApiKey.DELETE_TOPICS, shape)
+    await admin.request(ApiKey.DELETE_TOPICS, shape)
 
 
 async def static_members(admin: Admin) -> None:
@@ -194,11 +205,13 @@ async def static_members(admin: Admin) -> None:
     await first.join()
     await first.join()
     await second.join()
-    beat = first.who | {"generation_id": 1}
-    await admin.refused(ErrorCode.FENCED_INSTANCE_ID, ApiKey.HEARTBEAT, beat, admin.group, 3)
+    beat = first.identity | {"generation_id": 1}
+    await admin.expect_error(
+        ErrorCode.FENCED_INSTANCE_ID, ApiKey.HEARTBEAT, beat, admin.group, 3
+    )
     shape = {"groups": [admin.name], "include_authorized_operations": True}
-    [group] = (await admin.ask(ApiKey.DESCRIBE_GROUPS, shape, admin.group)).groups
-    admin.require("the protocol type", group.protocol_type, "consumer")
+    [group] = (await admin.request(ApiKey.DESCRIBE_GROUPS, shape, admin.group)).groups
+    admin.check_equal("the protocol type", group.protocol_type, "consumer")
     await second.leave()
     await delete_group(admin)
 
@@ -208,18 +221,20 @@ async def migration(admin: Admin) -> None:
     classic = _ClassicMember(admin, admin.draws.choice((None, "instance")))
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     modern = HeartbeatMember(admin, key, "modern", subscribed_topic_names=[_ORDERS, _EVENTS])
-    steps: list[Callable[[], Awaitable[None]]] = [classic.join, modern.beat]
+    steps: list[Callable[[], Awaitable[None]]] = [classic.join, modern.heartbeat]
     for step in admin.draws.sample(steps, 2):
         await step()
     for _ in range(2):
-        await classic.ask(ApiKey.HEARTBEAT)
+        await classic.send_request(ApiKey.HEARTBEAT)
         await classic.join()
-        await modern.beat()
+        await modern.heartbeat()
         await asyncio.sleep(0.5)
-    await admin.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
+    await admin.request(
+        ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group
+    )
     leavings: list[Callable[[], Awaitable[None]]] = [
         classic.leave,
-        partial(modern.beat, member_epoch=-1),
+        partial(modern.heartbeat, member_epoch=-1),
     ]
     for leave in admin.draws.sample(leavings, 2):
         await leave()
@@ -239,30 +254,34 @@ async def subscriptions(admin: Admin) -> None:
     matching = member("matching", subscribed_topic_regex=draws.choice(_EXPRESSIONS))
     plain = member("plain", subscribed_topic_names=[own])
     for _ in range(4):
-        for each in (static, matching, plain):
-            await each.beat()
+        for consumer in (static, matching, plain):
+            await consumer.heartbeat()
         await asyncio.sleep(0.4)
     others = matching.assigned.keys() - {admin.topic_id(_ORDERS)}
-    admin.require("the set of topics that do not match", others, set())
-    invalid = matching.who | {
+    admin.check_equal("the set of topics that do not match", others, set())
+    invalid = matching.identity | {
         "member_epoch": matching.epoch,
         "subscribed_topic_regex": draws.choice(_INVALID_EXPRESSIONS),
     }
-    await admin.refused(ErrorCode.INVALID_REGULAR_EXPRESSION, key, invalid, admin.group, 1)
-    await static.beat(subscribed_topic_names=[own])
-    await static.beat(member_epoch=-2)
+    await admin.expect_error(ErrorCode.INVALID_REGULAR_EXPRESSION, key, invalid, admin.group, 1)
+    await static.heartbeat(subscribed_topic_names=[own])
+    await static.heartbeat(member_epoch=-2)
     returned = member("returned", subscribed_topic_names=[own], instance_id="instance")
-    await returned.beat()
-    await admin.ask(ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
-    for each in (matching, plain, returned):
-        await each.beat(member_epoch=-1)
-    await _commit(admin, [_ORDERS], {}, 9)
+    await returned.heartbeat()
+    await admin.request(
+        ApiKey.CONSUMER_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group
+    )
+    for consumer in (matching, plain, returned):
+        await consumer.heartbeat(member_epoch=-1)
+    await _commit_offsets(admin, [_ORDERS], {}, 9)
     await delete_group(admin)
 
 
 async def streams_application(admin: Admin) -> None:
     """Start an application that joins two topics, shut it down, and delete its group."""
-    left, right = [(await admin.create_topic(each, 2)).topic for each in ("-left", "-right")]
+    left, right = [
+        (await admin.create_topic(suffix, 2)).topic for suffix in ("-left", "-right")
+    ]
     again = {"name": f"{admin.name}-again"}
     subtopologies = [
         {
@@ -285,24 +304,26 @@ async def streams_application(admin: Admin) -> None:
         "process_id": "process",
     }
 
-    async def beat(member: str, epoch: int, **more: object) -> int:
-        who = {"group_id": admin.name, "member_id": member, "instance_id": "instance"}
+    async def heartbeat(member: str, epoch: int, **more: object) -> int:
+        identity = {"group_id": admin.name, "member_id": member, "instance_id": "instance"}
         shape = {
-            **who,
+            **identity,
             "member_epoch": epoch,
             "user_endpoint": None,
             **(unchanged if epoch else joining),
         }
-        found = await admin.ask(ApiKey.STREAMS_GROUP_HEARTBEAT, shape | more, admin.group)
-        return int(found.member_epoch)
+        response = await admin.request(
+            ApiKey.STREAMS_GROUP_HEARTBEAT, shape | more, admin.group
+        )
+        return int(response.member_epoch)
 
-    await beat("first", await beat("first", 0))
-    await beat("first", -2)
-    epoch = await beat("second", await beat("second", 0), shutdown_application=True)
-    await admin.ask(ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
-    await beat("second", epoch)
-    await beat("second", -1)
-    await _commit(admin, [left], {}, 9)
+    await heartbeat("first", await heartbeat("first", 0))
+    await heartbeat("first", -2)
+    epoch = await heartbeat("second", await heartbeat("second", 0), shutdown_application=True)
+    await admin.request(ApiKey.STREAMS_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
+    await heartbeat("second", epoch)
+    await heartbeat("second", -1)
+    await _commit_offsets(admin, [left], {}, 9)
     await delete_group(admin)
 
 

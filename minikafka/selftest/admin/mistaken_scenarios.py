@@ -14,7 +14,7 @@ from minikafka.selftest.admin.admin_client import (
     Admin,
     Coordinator,
     batch_of_keys,
-    produce_of,
+    build_produce_request,
 )
 from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
 
@@ -57,10 +57,10 @@ async def absent_things(admin: Admin) -> None:
         (unknown, ApiKey.JOIN_GROUP, {**group, "member_id": "m", **_JOIN}, 2),
     ]
     for code, key, request, oldest in of_group:
-        await admin.refused(code, key, request, admin.group, oldest)
+        await admin.expect_error(code, key, request, admin.group, oldest)
     topic_id = uuid.UUID(int=admin.draws.getrandbits(128))
     by_id = [{"topic_id": topic_id, "partitions": [{"partition_index": 0}]}]
-    await admin.refused(
+    await admin.expect_error(
         ErrorCode.UNKNOWN_TOPIC_ID,
         ApiKey.OFFSET_COMMIT,
         {**group, "topics": by_id},
@@ -75,10 +75,10 @@ async def absent_things(admin: Admin) -> None:
         (ApiKey.OFFSET_FOR_LEADER_EPOCH, {"topics": [{"topic": name, "partitions": [{}]}]}),
     ]
     for key, request in of_topic:
-        await admin.refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
+        await admin.expect_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, key, request)
     shape = {"transactional_ids": [name]}
     to = Coordinator(name, 1)
-    await admin.refused(
+    await admin.expect_error(
         ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ApiKey.DESCRIBE_TRANSACTIONS, shape, to
     )
     settings = {
@@ -86,7 +86,7 @@ async def absent_things(admin: Admin) -> None:
         "resource_name": name,
         "configuration_keys": None,
     }
-    await admin.ask(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
+    await admin.request(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
 
 
 async def foreign_group(admin: Admin) -> None:
@@ -96,20 +96,25 @@ async def foreign_group(admin: Admin) -> None:
     member = HeartbeatMember(
         admin, key, "m", subscribed_topic_names=["orders"], instance_id="i"
     )
-    await member.beat()
+    await member.heartbeat()
     beat = {**group, "member_id": "other", "rebalance_timeout": 6_000, "topic_partitions": []}
     joining = {**beat, "subscribed_topic_names": ["orders"], "instance_id": "i"}
-    ahead = {**member.who, "generation_id_or_member_epoch": 99, "topics": _ORDERS}
+    ahead = {**member.identity, "generation_id_or_member_epoch": 99, "topics": _ORDERS}
     share = {**group, "member_id": "other", "subscribed_topic_names": ["orders"]}
     requests: list[tuple[ErrorCode, ApiKey, Shape, tuple[int, int] | int]] = [
         (ErrorCode.UNRELEASED_INSTANCE_ID, key, joining, 0),
         (ErrorCode.FENCED_INSTANCE_ID, key, {**joining, "member_epoch": 1}, 0),
-        (ErrorCode.FENCED_MEMBER_EPOCH, key, {**joining, **member.who, "member_epoch": 99}, 0),
+        (
+            ErrorCode.FENCED_MEMBER_EPOCH,
+            key,
+            {**joining, **member.identity, "member_epoch": 99},
+            0,
+        ),
         (ErrorCode.STALE_MEMBER_EPOCH, ApiKey.OFFSET_COMMIT, ahead, (9, 9)),
         (ErrorCode.GROUP_ID_NOT_FOUND, ApiKey.SHARE_GROUP_HEARTBEAT, share, 0),
         (ErrorCode.INCONSISTENT_GROUP_PROTOCOL, ApiKey.JOIN_GROUP, {**group, **_JOIN}, 2),
-        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.HEARTBEAT, member.who, 0),
-        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.SYNC_GROUP, member.who, (0, 4)),
+        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.HEARTBEAT, member.identity, 0),
+        (ErrorCode.UNKNOWN_MEMBER_ID, ApiKey.SYNC_GROUP, member.identity, (0, 4)),
         (
             ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
             ApiKey.OFFSET_DELETE,
@@ -119,27 +124,33 @@ async def foreign_group(admin: Admin) -> None:
         (ErrorCode.NON_EMPTY_GROUP, ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, 0),
     ]
     for code, api, request, versions in requests:
-        await member.beat()
-        await admin.refused(code, api, request, admin.group, versions)
-    await member.beat(subscribed_topic_names=["events"])
-    await member.beat(member_epoch=-1)
+        await member.heartbeat()
+        await admin.expect_error(code, api, request, admin.group, versions)
+    await member.heartbeat(subscribed_topic_names=["events"])
+    await member.heartbeat(member_epoch=-1)
     await delete_group(admin)
 
 
 async def forbidden_writes(admin: Admin) -> None:
     """Write where no client may, write too much, and delete records of a compacted topic."""
     config = {"cleanup.policy": "compact", "internal.segment.bytes": 200}
-    place = await admin.create_topic(config=config)
+    partition = await admin.create_topic(config=config)
     large = bytes(batch_of_keys(admin, [b"k"], b"v" * 300).view)
-    request = produce_of(admin, place, large)
-    await admin.refused(ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, place, 3)
-    await admin.broker(admin.group)
+    request = build_produce_request(admin, partition, large)
+    await admin.expect_error(
+        ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, partition, 3
+    )
+    await admin.resolve_broker(admin.group)
     internal = TopicPartition("__consumer_offsets", 0)
-    request = produce_of(admin, internal, large)
-    await admin.refused(ErrorCode.INVALID_TOPIC_EXCEPTION, ApiKey.PRODUCE, request, internal, 3)
-    topics = [{"name": place.topic, "partitions": [{"partition_index": 0}]}]
+    request = build_produce_request(admin, internal, large)
+    await admin.expect_error(
+        ErrorCode.INVALID_TOPIC_EXCEPTION, ApiKey.PRODUCE, request, internal, 3
+    )
+    topics = [{"name": partition.topic, "partitions": [{"partition_index": 0}]}]
     shape = {"topics": topics, "timeout": TIMEOUT_MS}
-    await admin.refused(ErrorCode.POLICY_VIOLATION, ApiKey.DELETE_RECORDS, shape, place)
+    await admin.expect_error(
+        ErrorCode.POLICY_VIOLATION, ApiKey.DELETE_RECORDS, shape, partition
+    )
 
 
 MISTAKEN_SCENARIOS = (absent_things, foreign_group, forbidden_writes)

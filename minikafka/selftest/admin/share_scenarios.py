@@ -20,22 +20,22 @@ _RENEW = 4
 _KEYS = [b"a", b"b", b"c"]
 
 
-async def _joined(admin: Admin, name: str, *topics: str) -> HeartbeatMember:
+async def _join_share_group(admin: Admin, name: str, *topics: str) -> HeartbeatMember:
     """Return a member of the scenario's share group, after it has got partitions."""
     member = HeartbeatMember(
         admin, ApiKey.SHARE_GROUP_HEARTBEAT, name, subscribed_topic_names=topics
     )
     async with asyncio.timeout(10):
-        await member.beat()
+        await member.heartbeat()
         while not member.assigned:
             await asyncio.sleep(0.5)
-            await member.beat()
+            await member.heartbeat()
     return member
 
 
 async def dead_letters(admin: Admin) -> None:
     """Read committed records in small lots; reject some, and release others too often."""
-    place = await admin.create_topic()
+    partition = await admin.create_topic()
     draws = admin.draws
     config = {
         "share.auto.offset.reset": draws.choice(("earliest", "by_duration:PT1H")),
@@ -45,17 +45,20 @@ async def dead_letters(admin: Admin) -> None:
         "errors.deadletterqueue.copy.record.enable": "true",
     }
     await admin.configure(GROUP_RESOURCE, admin.name, config)
-    await admin.spread()
-    producer = ScenarioProducer(admin, place)
+    await admin.wait_for_metadata_propagation()
+    producer = ScenarioProducer(admin, partition)
     await producer.initialize()
     _, hidden, _ = [
-        await producer.transact(_KEYS, b"v", committed=each) for each in (True, False, True)
+        await producer.write_transaction(_KEYS, b"v", committed=commits)
+        for commits in (True, False, True)
     ]
-    member = await _joined(admin, "member", place.topic)
-    leader = await admin.broker(place)
-    topic_id = admin.topic_id(place.topic)
+    member = await _join_share_group(admin, "member", partition.topic)
+    leader = await admin.resolve_broker(partition)
+    topic_id = admin.topic_id(partition.topic)
     limits = {"max_bytes": 10**6, "max_records": draws.choice((2, 20)), "batch_size": 2}
-    fetch = member.who | limits | {"max_wait": 200, "share_acquire_mode": draws.randrange(2)}
+    fetch = (
+        member.identity | limits | {"max_wait": 200, "share_acquire_mode": draws.randrange(2)}
+    )
     batches: list[dict[str, Any]] = []
     for epoch in (*range(6), -1):
         part = {"partition_index": 0, "acknowledgement_batches": batches}
@@ -63,98 +66,102 @@ async def dead_letters(admin: Admin) -> None:
             "share_session_epoch": epoch,
             "topics": [{"topic_id": topic_id, "partitions": [part]}],
         }
-        found = await admin.ask(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
-        parts = [each for topic in found.responses for each in topic.partitions]
+        response = await admin.request(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
+        parts = [result for topic in response.responses for result in topic.partitions]
         batches = [
             {
-                "first_offset": lot.first_offset,
-                "last_offset": lot.last_offset,
+                "first_offset": acquired.first_offset,
+                "last_offset": acquired.last_offset,
                 "acknowledge_types": [draws.choice((_ACCEPT, _RELEASE, _RELEASE, _REJECT))],
             }
-            for each in parts
-            for lot in each.acquired_records
+            for result in parts
+            for acquired in result.acquired_records
         ]
         aborted = [
-            each
-            for each in batches
-            if each["first_offset"] < hidden + len(_KEYS) and each["last_offset"] >= hidden
+            batch
+            for batch in batches
+            if batch["first_offset"] < hidden + len(_KEYS) and batch["last_offset"] >= hidden
         ]
-        admin.require("the list of aborted records that a member holds", aborted, [])
-    await member.beat(member_epoch=-1)
+        admin.check_equal("the list of aborted records that a member holds", aborted, [])
+    await member.heartbeat(member_epoch=-1)
     await delete_group(admin)
 
 
 async def share_offsets(admin: Admin) -> None:
     """Let members with different topics leave, then set one start offset, and delete another."""
-    kept, gone = [await admin.create_topic(each, 2) for each in ("-kept", "-gone")]
+    kept, gone = [await admin.create_topic(suffix, 2) for suffix in ("-kept", "-gone")]
     await produce(admin, kept, batch_of_keys(admin, _KEYS, b"v"))
-    first = await _joined(admin, "first", kept.topic, gone.topic)
-    second = await _joined(admin, "second", kept.topic)
-    await admin.ask(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
+    first = await _join_share_group(admin, "first", kept.topic, gone.topic)
+    second = await _join_share_group(admin, "second", kept.topic)
+    await admin.request(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
     group = {"group_id": admin.name}
     part = {"partition_index": 0, "start_offset": 2}
     change = group | {"topics": [{"topic_name": kept.topic, "partitions": [part]}]}
-    await admin.refused(
+    await admin.expect_error(
         ErrorCode.NON_EMPTY_GROUP, ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, admin.group
     )
     for member in (first, second):
-        await member.beat(member_epoch=-1)
-    await admin.ask(ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, admin.group)
+        await member.heartbeat(member_epoch=-1)
+    await admin.request(ApiKey.ALTER_SHARE_GROUP_OFFSETS, change, admin.group)
     if admin.draws.random() < 0.5:
         deletion = group | {"topics": [{"topic_name": gone.topic}]}
-        await admin.ask(ApiKey.DELETE_SHARE_GROUP_OFFSETS, deletion, admin.group)
+        await admin.request(ApiKey.DELETE_SHARE_GROUP_OFFSETS, deletion, admin.group)
     else:
         names = {"topics": [{"name": gone.topic}], "topic_names": [gone.topic]}
-        await admin.ask(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
+        await admin.request(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
 
     async def start_offsets() -> dict[TopicPartition, int]:
         topics = admin.draws.choice((None, [{"topic_name": kept.topic, "partitions": [0]}]))
         shape = {"groups": [group | {"topics": topics}]}
-        found = await admin.ask(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, admin.group)
+        response = await admin.request(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, admin.group)
         return {
-            TopicPartition(topic.topic_name, 0): each.start_offset
-            for topic in found.groups[0].topics
-            for each in topic.partitions
-            if not each.partition_index
+            TopicPartition(topic.topic_name, 0): partition.start_offset
+            for topic in response.groups[0].topics
+            for partition in topic.partitions
+            if not partition.partition_index
         }
 
-    admin.confirm("the start offsets", start_offsets, {kept: 2})
+    admin.expect_at_end("the start offsets", start_offsets, {kept: 2})
 
 
 async def deleted_under_a_member(admin: Admin) -> None:
     """Acquire records of which an administrator deletes some; renew, and acknowledge too much."""
-    place = await admin.create_topic()
+    partition = await admin.create_topic()
     await admin.configure(GROUP_RESOURCE, admin.name, {"share.auto.offset.reset": "earliest"})
-    await admin.spread()
+    await admin.wait_for_metadata_propagation()
     for _ in range(2):
-        await produce(admin, place, batch_of_keys(admin, _KEYS, b"v"))
-    member = await _joined(admin, "member", place.topic)
-    leader = await admin.broker(place)
-    topic_id = admin.topic_id(place.topic)
+        await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v"))
+    member = await _join_share_group(admin, "member", partition.topic)
+    leader = await admin.resolve_broker(partition)
+    topic_id = admin.topic_id(partition.topic)
 
-    def request(epoch: int, kind: int = 0, first: int = 0, last: int = 0) -> dict[str, Any]:
+    def share_request(
+        epoch: int, kind: int = 0, first: int = 0, last: int = 0
+    ) -> dict[str, Any]:
         batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [kind]}
         part = {"partition_index": 0, "acknowledgement_batches": [batch] if kind else []}
         topics = [{"topic_id": topic_id, "partitions": [part]}]
-        return member.who | {
+        return member.identity | {
             "share_session_epoch": epoch,
             "topics": topics,
             "is_renew_ack": kind == _RENEW,
         }
 
     limits = {"max_bytes": 10**6, "max_records": 100, "batch_size": 100, "max_wait": 1_000}
-    await admin.ask(ApiKey.SHARE_FETCH, request(0) | limits, leader, 2)
+    await admin.request(ApiKey.SHARE_FETCH, share_request(0) | limits, leader, 2)
     nothing = dict.fromkeys(limits, 0)
-    await admin.ask(ApiKey.SHARE_FETCH, request(1, _RENEW, 0, 5) | nothing, leader, 2)
-    await admin.ask(ApiKey.SHARE_ACKNOWLEDGE, request(2, _RELEASE, 0, 2), leader, 2)
-    deleted = {"name": place.topic, "partitions": [{"partition_index": 0, "offset": 2}]}
-    await admin.ask(ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, place)
-    await admin.ask(ApiKey.SHARE_FETCH, request(3) | limits, leader, 2)
-    wrong = (ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_RECORD_STATE)
-    await admin.ask(
-        ApiKey.SHARE_ACKNOWLEDGE, request(4, _ACCEPT, 50, 60), leader, 2, allowed=wrong
+    await admin.request(ApiKey.SHARE_FETCH, share_request(1, _RENEW, 0, 5) | nothing, leader, 2)
+    await admin.request(ApiKey.SHARE_ACKNOWLEDGE, share_request(2, _RELEASE, 0, 2), leader, 2)
+    deleted = {"name": partition.topic, "partitions": [{"partition_index": 0, "offset": 2}]}
+    await admin.request(
+        ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, partition
     )
-    await member.beat(member_epoch=-1)
+    await admin.request(ApiKey.SHARE_FETCH, share_request(3) | limits, leader, 2)
+    wrong = (ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_RECORD_STATE)
+    await admin.request(
+        ApiKey.SHARE_ACKNOWLEDGE, share_request(4, _ACCEPT, 50, 60), leader, 2, allowed=wrong
+    )
+    await member.heartbeat(member_epoch=-1)
 
 
 SHARE_SCENARIOS = (dead_letters, deleted_under_a_member, share_offsets)

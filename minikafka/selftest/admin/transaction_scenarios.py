@@ -12,7 +12,7 @@ from minikafka.selftest.admin.admin_client import (
     Admin,
     Coordinator,
     batch_of_keys,
-    produce_of,
+    build_produce_request,
     read_all,
 )
 
@@ -28,11 +28,11 @@ _ABORTED = (
 class ScenarioProducer:
     """The only producer of a transactional id, with the requests before KIP-890."""
 
-    def __init__(self, admin: Admin, place: TopicPartition) -> None:
+    def __init__(self, admin: Admin, partition: TopicPartition) -> None:
         self._admin = admin
-        self._place = place
+        self._partition = partition
         self.coordinator = Coordinator(admin.name, 1)
-        self.who: dict[str, Any] = {
+        self.identity: dict[str, Any] = {
             "transactional_id": admin.name,
             "producer_id": -1,
             "producer_epoch": -1,
@@ -41,71 +41,87 @@ class ScenarioProducer:
 
     async def initialize(self) -> None:
         """Get a producer id, or the next epoch of the present one (KIP-360)."""
-        shape = self.who | {"transaction_timeout": _TIMEOUT_MS}
-        found = await self._admin.ask(ApiKey.INIT_PRODUCER_ID, shape, self.coordinator, 3)
-        self.who |= {"producer_id": found.producer_id, "producer_epoch": found.producer_epoch}
+        shape = self.identity | {"transaction_timeout": _TIMEOUT_MS}
+        response = await self._admin.request(
+            ApiKey.INIT_PRODUCER_ID, shape, self.coordinator, 3
+        )
+        self.identity |= {
+            "producer_id": response.producer_id,
+            "producer_epoch": response.producer_epoch,
+        }
         self._sequence = 0
 
-    async def transact(
+    async def write_transaction(
         self, keys: list[bytes], value: bytes, *, committed: bool, open_s: float = 0.0
     ) -> int:
         """Write one batch in a transaction, and return its offset. Only its timeout may abort it (A2)."""
         admin = self._admin
-        place = self._place
+        partition = self._partition
         begun_s = self._admin.simulation.now
-        added = {f"v3_and_below_{name}": each for name, each in self.who.items()}
-        added["v3_and_below_topics"] = [{"name": place.topic, "partitions": [0]}]
-        identity = {name: self.who[name] for name in ("producer_id", "producer_epoch")}
+        added = {f"v3_and_below_{name}": field for name, field in self.identity.items()}
+        added["v3_and_below_topics"] = [{"name": partition.topic, "partitions": [0]}]
+        producer_fields = {
+            name: self.identity[name] for name in ("producer_id", "producer_epoch")
+        }
         batch = batch_of_keys(
-            admin, keys, value, base_sequence=self._sequence, transactional=True, **identity
+            admin,
+            keys,
+            value,
+            base_sequence=self._sequence,
+            transactional=True,
+            **producer_fields,
         )
         self._sequence += len(keys)
-        request = produce_of(admin, place, bytes(batch.view), admin.name)
+        request = build_produce_request(admin, partition, bytes(batch.view), admin.name)
         try:
-            await admin.ask(ApiKey.ADD_PARTITIONS_TO_TXN, added, self.coordinator, (0, 3))
-            written = await admin.ask(ApiKey.PRODUCE, request, place, (3, 11))
+            await admin.request(ApiKey.ADD_PARTITIONS_TO_TXN, added, self.coordinator, (0, 3))
+            written = await admin.request(ApiKey.PRODUCE, request, partition, (3, 11))
             if open_s:
-                await self._describe()
+                await self._check_describe_apis()
                 await self._commit_offset()
                 await asyncio.sleep(open_s)
-            shape = self.who | {"committed": committed}
-            await admin.ask(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
+            shape = self.identity | {"committed": committed}
+            await admin.request(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
         except KafkaError as error:
             if error.code in _ABORTED and not admin.simulation.invariants.model.may_have_lost:
-                admin.require_patience("a transaction was aborted", begun_s, _TIMEOUT_MS)
+                admin.check_timeout_elapsed("a transaction was aborted", begun_s, _TIMEOUT_MS)
             raise
         return int(written.topics[0].partitions[0].base_offset)
 
     async def _commit_offset(self) -> None:
         """Commit an offset in the transaction; a consumer that requires stable offsets waits."""
         admin = self._admin
-        topic = self._place.topic
-        shape = self.who | {"group_id": admin.name}
-        await admin.ask(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
+        topic = self._partition.topic
+        shape = self.identity | {"group_id": admin.name}
+        await admin.request(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
         topics = [{"name": topic, "partitions": [{"committed_offset": self._sequence}]}]
         shape |= {"generation_id": -1, "topics": topics}
-        await admin.ask(ApiKey.TXN_OFFSET_COMMIT, shape, admin.group, (0, 4))
+        await admin.request(ApiKey.TXN_OFFSET_COMMIT, shape, admin.group, (0, 4))
         group = {"group_id": admin.name, "topics": [{"name": topic, "partition_indexes": [0]}]}
         shape = {"groups": [group], "require_stable": True}
         unstable = (ErrorCode.UNSTABLE_OFFSET_COMMIT,)
-        await admin.ask(ApiKey.OFFSET_FETCH, shape, admin.group, (8, 9), allowed=unstable)
+        await admin.request(ApiKey.OFFSET_FETCH, shape, admin.group, (8, 9), allowed=unstable)
 
-    async def _describe(self) -> None:
+    async def _check_describe_apis(self) -> None:
         admin = self._admin
-        producer_id = self.who["producer_id"]
+        producer_id = self.identity["producer_id"]
         shape: dict[str, object] = {"transactional_ids": [admin.name]}
-        found = await admin.ask(ApiKey.DESCRIBE_TRANSACTIONS, shape, self.coordinator)
-        admin.require("the producer id", found.transaction_states[0].producer_id, producer_id)
+        response = await admin.request(ApiKey.DESCRIBE_TRANSACTIONS, shape, self.coordinator)
+        admin.check_equal(
+            "the producer id", response.transaction_states[0].producer_id, producer_id
+        )
         shape = {
             "state_filters": ["Ongoing"],
             "producer_id_filters": [producer_id],
             "transactional_id_pattern": admin.draws.choice((None, f"{admin.name}.*")),
         }
-        await admin.ask(ApiKey.LIST_TRANSACTIONS, shape, self.coordinator)
-        shape = {"topics": [{"name": self._place.topic, "partition_indexes": [0]}]}
-        found = await admin.ask(ApiKey.DESCRIBE_PRODUCERS, shape, self._place)
-        active = found.topics[0].partitions[0].active_producers
-        admin.require("the producers", [each.producer_id for each in active], [producer_id])
+        await admin.request(ApiKey.LIST_TRANSACTIONS, shape, self.coordinator)
+        shape = {"topics": [{"name": self._partition.topic, "partition_indexes": [0]}]}
+        response = await admin.request(ApiKey.DESCRIBE_PRODUCERS, shape, self._partition)
+        active = response.topics[0].partitions[0].active_producers
+        admin.check_equal(
+            "the producers", [producer.producer_id for producer in active], [producer_id]
+        )
 
 
 async def long_transactions(admin: Admin) -> None:
@@ -113,7 +129,7 @@ async def long_transactions(admin: Admin) -> None:
     producer = ScenarioProducer(admin, await admin.create_topic())
     await producer.initialize()
     for _ in range(3):
-        await producer.transact([b"k"], b"v", committed=True, open_s=1.5)
+        await producer.write_transaction([b"k"], b"v", committed=True, open_s=1.5)
     await producer.initialize()
 
 
@@ -124,21 +140,23 @@ async def compacted_transactions(admin: Admin) -> None:
         "internal.segment.bytes": 200,
         "min.cleanable.dirty.ratio": 0.01,
     }
-    place = await admin.create_topic(config=config)
-    producer = ScenarioProducer(admin, place)
+    partition = await admin.create_topic(config=config)
+    producer = ScenarioProducer(admin, partition)
     await producer.initialize()
     newest: dict[bytes | None, bytes | None] = {}
     for number in range(6):
         keys = admin.draws.sample([b"a", b"b", b"c", b"d"], 2)
         value = b"%d" % number
         is_committed = admin.draws.random() < 0.6
-        await producer.transact(keys, value, committed=is_committed)
+        await producer.write_transaction(keys, value, committed=is_committed)
         newest |= dict.fromkeys(keys if is_committed else (), value)
 
-    async def values() -> dict[bytes | None, bytes | None]:
-        return {each.key: each.value for each in (await read_all(admin, place)).values()}
+    async def read_values() -> dict[bytes | None, bytes | None]:
+        return {
+            record.key: record.value for record in (await read_all(admin, partition)).values()
+        }
 
-    admin.confirm("the committed values", values, newest)
+    admin.expect_at_end("the committed values", read_values, newest)
 
 
 TRANSACTION_SCENARIOS = (long_transactions, compacted_transactions)

@@ -47,42 +47,51 @@ _DERIVED = ("index", ".snapshot", "/leader-epoch-checkpoint", "/aborts-checkpoin
 
 async def changed_log(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and flip one bit of a topic's data on its disk."""
-    await _while_stopped(simulation, draws, _flip)
+    await _change_disk_while_stopped(simulation, draws, _flip_log_bit)
 
 
 async def short_log(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and cut the end of a topic's data on its disk."""
-    await _while_stopped(simulation, draws, _cut)
+    await _change_disk_while_stopped(simulation, draws, _truncate_log_file)
 
 
 async def missing_segment(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and delete a file with a topic's data on its disk."""
-    await _while_stopped(simulation, draws, _lose)
+    await _change_disk_while_stopped(simulation, draws, _delete_log_file)
 
 
 async def damage_after_all_stop(simulation: Simulation, draws: Random) -> None:
     """Shut all brokers down in turn, damage a log of the last one, and start them in any order."""
-    await _while_stopped(simulation, draws, draws.choice((_flip, _cut, _lose)), stops_all=True)
+    await _change_disk_while_stopped(
+        simulation,
+        draws,
+        draws.choice((_flip_log_bit, _truncate_log_file, _delete_log_file)),
+        stops_all=True,
+    )
 
 
 async def changed_index(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and flip one bit of a file that it can build again."""
-    await _while_stopped(simulation, draws, _flip_derived)
+    await _change_disk_while_stopped(simulation, draws, _flip_bit_in_derived_file)
 
 
 async def copied_log(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and copy files of a log on its disk, as a user would."""
-    await _while_stopped(simulation, draws, _copy)
+    await _change_disk_while_stopped(simulation, draws, _copy_log_files)
 
 
 async def deleted_files(simulation: Simulation, draws: Random) -> None:
     """Shut brokers down cleanly, and delete any files of one log on the last one."""
-    await _while_stopped(simulation, draws, _lose_some, stops_all=draws.random() < 0.5)
+    await _change_disk_while_stopped(
+        simulation, draws, _delete_random_files, stops_all=draws.random() < 0.5
+    )
 
 
 async def swapped_logs(simulation: Simulation, draws: Random) -> None:
     """Shut brokers down cleanly, and swap the directories of two logs on the last one."""
-    await _while_stopped(simulation, draws, _swap, stops_all=draws.random() < 0.5)
+    await _change_disk_while_stopped(
+        simulation, draws, _swap_log_directories, stops_all=draws.random() < 0.5
+    )
 
 
 async def old_backup(simulation: Simulation, draws: Random) -> None:
@@ -93,10 +102,12 @@ async def old_backup(simulation: Simulation, draws: Random) -> None:
     def back_up(_: Simulation, broker: BrokerHost, __: Random) -> None:
         backup.update((name, broker.disk.content(name)) for name in broker.disk.list(""))
 
-    await _while_stopped(simulation, draws, back_up, last=last)
+    await _change_disk_while_stopped(simulation, draws, back_up, last=last)
     if backup:
-        restore = partial(draws.choice((_restore_all, _restore_all, _restore_one)), backup)
-        await _while_stopped(
+        restore = partial(
+            draws.choice((_restore_all_logs, _restore_all_logs, _restore_one_log)), backup
+        )
+        await _change_disk_while_stopped(
             simulation, draws, restore, stops_all=draws.random() < 0.6, last=last
         )
 
@@ -104,26 +115,28 @@ async def old_backup(simulation: Simulation, draws: Random) -> None:
 async def killed_repair(simulation: Simulation, draws: Random) -> None:
     """Damage a log, kill its broker during the repair, and damage the same file again."""
     last = draws.choice(simulation.brokers)
-    name = _log_file(last, draws) or ""
+    name = _random_log_file(last, draws) or ""
 
-    def flip(_: Simulation, broker: BrokerHost, draws: Random) -> None:
+    def flip_bit(_: Simulation, broker: BrokerHost, draws: Random) -> None:
         if (position := checked_position(broker.disk, name, draws)) is not None:
             broker.disk.rot(name, position, draws.randrange(8))
             simulation.invariants.model.on_disk_damaged(broker.id)
 
-    async def kill() -> None:
+    async def kill_during_repair() -> None:
         await simulation.wait_until(lambda: last.running, 60)
         await simulation.sleep(draws.uniform(0, 1.5))  # the verification begins after a second
         if last.running:
             last.crash()
-            flip(simulation, last, draws)
+            flip_bit(simulation, last, draws)
             await restart_after(last, draws.uniform(0.2, 2))
 
-    await _while_stopped(simulation, draws, flip, last=last, after_start=kill)
+    await _change_disk_while_stopped(
+        simulation, draws, flip_bit, last=last, after_start=kill_during_repair
+    )
 
 
-def _flip(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _log_file(broker, draws)
+def _flip_log_bit(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    name = _random_log_file(broker, draws)
     if name is not None:
         # Half of the flips hit the first header, whose offset and epoch have no checksum.
         size = draws.choice((ATTRIBUTES_POSITION, broker.disk.size(name)))
@@ -131,30 +144,30 @@ def _flip(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
         simulation.invariants.model.on_disk_damaged(broker.id)
 
 
-def _cut(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _log_file(broker, draws)
+def _truncate_log_file(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    name = _random_log_file(broker, draws)
     if name is not None:
         broker.disk.cut(name, draws.randrange(broker.disk.size(name)))
         simulation.invariants.model.on_disk_damaged(broker.id)
 
 
-def _lose(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    name = _log_file(broker, draws)
+def _delete_log_file(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    name = _random_log_file(broker, draws)
     if name is not None:
         broker.disk.lose(name)
         simulation.invariants.model.on_disk_damaged(broker.id)
 
 
-def _lose_some(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    for log in _drawn_logs(broker, draws, 1):
+def _delete_random_files(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    for log in _random_log_directories(broker, draws, 1):
         names = list(filter(is_own_file, broker.disk.list(log)))
         for name in draws.sample(names, draws.randint(1, len(names))):
             broker.disk.lose(name)
         simulation.invariants.model.on_disk_damaged(broker.id)
 
 
-def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
-    logs = _drawn_logs(broker, draws, 2)
+def _swap_log_directories(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+    logs = _random_log_directories(broker, draws, 2)
     disk = broker.disk
     swapped = {
         other + name.removeprefix(log): disk.content(name)
@@ -165,7 +178,7 @@ def _swap(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     simulation.invariants.model.on_disk_damaged(broker.id)
 
 
-def _restore_all(
+def _restore_all_logs(
     backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
 ) -> None:
     """Restore all but the metadata log, because a voter must not forget its votes."""
@@ -176,18 +189,18 @@ def _restore_all(
     old = read_clean_shutdown(old_disk)
     new = read_clean_shutdown(disk)
     if old is not None and new is not None:
-        _replace_logs(broker, _logs(broker), backup)
+        _replace_logs(broker, _log_directories(broker), backup)
         metadata = {name: log for name, log in new.logs.items() if f"{name}/" == _METADATA}
         write_clean_shutdown(disk, old.broker_epoch, {**old.logs, **metadata})
         simulation.invariants.model.on_disk_restored(broker.id)
 
 
-def _restore_one(
+def _restore_one_log(
     backup: dict[str, bytes], simulation: Simulation, broker: BrokerHost, draws: Random
 ) -> None:
     """Restore a log of which other replicas have every committed record."""
     model = simulation.invariants.model
-    logs = _drawn_logs(broker, draws, 1)
+    logs = _random_log_directories(broker, draws, 1)
     for key, partition in model.partitions.items():
         if [f"{partition.name}/"] == logs and set(model.isr(*key)) - {broker.id}:
             _replace_logs(broker, logs, backup)
@@ -204,17 +217,19 @@ def _replace_logs(broker: BrokerHost, logs: list[str], files: dict[str, bytes]) 
             broker.disk.put(name, files[name])
 
 
-def _logs(broker: BrokerHost) -> list[str]:
+def _log_directories(broker: BrokerHost) -> list[str]:
     """Return the directories of a broker's partitions, each with its slash."""
     return [log for name in log_names(broker.disk) if (log := f"{name}/") != _METADATA]
 
 
-def _drawn_logs(broker: BrokerHost, draws: Random, count: int) -> list[str]:
-    logs = _logs(broker)
+def _random_log_directories(broker: BrokerHost, draws: Random, count: int) -> list[str]:
+    logs = _log_directories(broker)
     return draws.sample(logs, count) if len(logs) >= count else []
 
 
-def _flip_derived(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+def _flip_bit_in_derived_file(
+    simulation: Simulation, broker: BrokerHost, draws: Random
+) -> None:
     disk = broker.disk
     names = [
         name
@@ -226,7 +241,7 @@ def _flip_derived(simulation: Simulation, broker: BrokerHost, draws: Random) -> 
         disk.rot(name, draws.randrange(disk.size(name)), draws.randrange(8))
 
 
-def _copy(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
+def _copy_log_files(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     disk = broker.disk
     logs = [name.rpartition("/")[0] for name in disk.list("") if is_topic_log(name)]
     if not logs:
@@ -241,7 +256,7 @@ def _copy(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
             files[copy] = disk.size(copy), partial(disk.size, copy)
 
 
-def _log_file(broker: BrokerHost, draws: Random) -> str | None:
+def _random_log_file(broker: BrokerHost, draws: Random) -> str | None:
     """Return a file with records of any partition, which no other replica may have, or None."""
     disk = broker.disk
     names = [
@@ -274,7 +289,7 @@ def checked_position(disk: SimDisk, name: str, draws: Random) -> int | None:
     return before + draws.randrange(ATTRIBUTES_POSITION, batches[index].size)
 
 
-async def _while_stopped(
+async def _change_disk_while_stopped(
     simulation: Simulation,
     draws: Random,
     change: Callable[[Simulation, BrokerHost, Random], None],

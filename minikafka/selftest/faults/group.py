@@ -51,23 +51,25 @@ MEMBER_HOST = "member-"
 
 def drawn_host(simulation: Simulation, draws: Random, prefix: str) -> Host | None:
     """Return a random running host whose name has this prefix, or None."""
-    hosts = [host for host in _hosts(simulation, prefix) if not host.paused]
+    hosts = [host for host in _running_hosts(simulation, prefix) if not host.paused]
     return draws.choice(hosts) if hosts else None
 
 
-def _hosts(simulation: Simulation, prefix: str) -> list[Host]:
+def _running_hosts(simulation: Simulation, prefix: str) -> list[Host]:
     hosts = simulation.network.hosts.values()
     return [host for host in hosts if host.name.startswith(prefix) and host.up]
 
 
 def member_hosts(simulation: Simulation, group: str) -> list[Host]:
     """Return the hosts on which the members of a group are running."""
-    return [host for host in _hosts(simulation, f"{MEMBER_HOST}{group}-") if host.program]
+    return [
+        host for host in _running_hosts(simulation, f"{MEMBER_HOST}{group}-") if host.program
+    ]
 
 
 def drawn_leader(simulation: Simulation, draws: Random, name: str) -> BrokerHost | None:
     """Return a random leader of a topic's partitions that may be stopped, or None."""
-    leaders = [each.leader for each in partitions(simulation, name)]
+    leaders = [partition.leader for partition in partitions(simulation, name)]
     return pick_broker_to_take_down(simulation, draws, leaders)
 
 
@@ -125,7 +127,7 @@ async def cut_until_deposed(
 
 
 def _is_deposed(simulation: Simulation, broker: BrokerHost, topic: str) -> bool:
-    leaders = [each.leader for each in partitions(simulation, topic)]
+    leaders = [partition.leader for partition in partitions(simulation, topic)]
     return bool(leaders) and broker.id not in leaders
 
 
@@ -134,16 +136,22 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
 
     It joins while all other members are down, and stays until the coordinator removes it.
     """
-    found = _group(simulation)
+    group = _find_nonempty_group(simulation)
     hosts = member_hosts(simulation, "g0")
-    if found is None or not hosts:
+    if group is None or not hosts:
         return
     simulation.faults += 1
-    protocols = [each for member in found.members.values() for each in member.protocols][:1]
+    protocols = [
+        protocol for member in group.members.values() for protocol in member.protocols
+    ][:1]
     for host in hosts:
         host.crash()
-    await wait_at_most(simulation, _EMPTY_WITHIN_S, lambda: _group(simulation) is None)
-    mute = asyncio.get_running_loop().create_task(_lead_mutely(simulation, protocols))
+    await wait_at_most(
+        simulation, _EMPTY_WITHIN_S, lambda: _find_nonempty_group(simulation) is None
+    )
+    mute = asyncio.get_running_loop().create_task(
+        _heartbeat_without_syncing(simulation, protocols)
+    )
     try:
         await asyncio.sleep(1.0)
         restart_if_down(*hosts)
@@ -152,7 +160,7 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
         mute.cancel()
 
 
-def _group(simulation: Simulation) -> ClassicGroup | None:
+def _find_nonempty_group(simulation: Simulation) -> ClassicGroup | None:
     """Return the coordinator's state of the group `g0`, or None if it has no members."""
     for broker in simulation.invariants.model.brokers.values():
         for groups in broker.groups.all():
@@ -162,12 +170,14 @@ def _group(simulation: Simulation) -> ClassicGroup | None:
     return None
 
 
-async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol]) -> None:
+async def _heartbeat_without_syncing(
+    simulation: Simulation, protocols: Sequence[GroupProtocol]
+) -> None:
     """Join and send heartbeats until the coordinator removes this member."""
     member_id = ""
     generation_id = -1
     joining = True
-    named = [{"name": each.name, "metadata": each.metadata} for each in protocols]
+    named = [{"name": protocol.name, "metadata": protocol.metadata} for protocol in protocols]
     while True:
         shape: dict[str, object] = {
             "group_id": "g0",
@@ -182,11 +192,11 @@ async def _lead_mutely(simulation: Simulation, protocols: Sequence[GroupProtocol
             key = ApiKey.HEARTBEAT
             version = 3
             shape["generation_id"] = generation_id
-        answer = await ask_coordinator(simulation, "g0", key, version, shape)
-        code = ErrorCode(answer.error_code)
+        response = await ask_coordinator(simulation, "g0", key, version, shape)
+        code = ErrorCode(response.error_code)
         if joining and code in (ErrorCode.NONE, ErrorCode.MEMBER_ID_REQUIRED):
-            member_id = answer.member_id
-            generation_id = answer.generation_id
+            member_id = response.member_id
+            generation_id = response.generation_id
             joining = code is ErrorCode.MEMBER_ID_REQUIRED
         elif code is ErrorCode.REBALANCE_IN_PROGRESS:
             joining = True

@@ -56,13 +56,13 @@ class _Pipeline:
         self._next = 0
         self._done: list[_Sent] = []
 
-    async def round(self) -> None:
+    async def send_round(self) -> None:
         """Send some batches, and retry until all are acknowledged.
 
         Raises:
             KafkaError: REQUEST_TIMED_OUT if a batch is unacknowledged after the last attempt.
         """
-        window = [self._made() for _ in range(self._draws.randint(2, IN_FLIGHT))]
+        window = [self._next_batch() for _ in range(self._draws.randint(2, IN_FLIGHT))]
         for _ in range(_ATTEMPTS):
             left = [sent for sent in window if sent.offset is None]
             if not left:
@@ -79,7 +79,7 @@ class _Pipeline:
             self._epoch = self._epoch + 1
             self._next = 0
 
-    def _made(self) -> _Sent:
+    def _next_batch(self) -> _Sent:
         count = self._draws.randint(1, 3)
         now_timestamp_ms = self._loop.wall_ms()
         values = [b"%d-%d" % (self._producer_id, self._next + at) for at in range(count)]
@@ -131,7 +131,7 @@ async def pipelined_producer(simulation: Simulation, draws: Random) -> None:
         client = cluster.client()
         pipeline = _Pipeline(simulation, client, await client.init_producer_id(), draws)
         for _ in range(draws.randint(3, 8)):
-            await pipeline.round()
+            await pipeline.send_round()
     except (KafkaError, TimeoutError):
         return
 

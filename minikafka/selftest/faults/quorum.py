@@ -34,7 +34,7 @@ _AGAIN_S = 0.5
 
 async def replaced_disk(simulation: Simulation, draws: Random) -> None:
     """Kill a broker and replace its disk, then remove and add its voter for the new disk."""
-    if not _begin(simulation, "replaced_disk"):
+    if not _try_begin_quorum_fault(simulation, "replaced_disk"):
         return
     simulation.faults += 1
     brokers = [broker for broker in simulation.brokers if broker.running]
@@ -43,12 +43,12 @@ async def replaced_disk(simulation: Simulation, draws: Random) -> None:
     broker.replace_disk()
     await restart_after(broker, draws.uniform(0.0, 2.0))
     await asyncio.sleep(draws.uniform(0.0, 6.0))
-    await _end(simulation)
+    await _end_quorum_fault(simulation)
 
 
 async def changed_voters(simulation: Simulation, draws: Random) -> None:
     """Remove a voter or add one, and undo this after a while."""
-    if not _begin(simulation, "changed_voters"):
+    if not _try_begin_quorum_fault(simulation, "changed_voters"):
         return
     simulation.faults += 1
     cluster = simulation.cluster
@@ -64,10 +64,10 @@ async def changed_voters(simulation: Simulation, draws: Random) -> None:
         except (KafkaError, TimeoutError, RuntimeError) as error:
             simulation.note(f"vote of {chosen}: {type(error).__name__}: {error}")
         await asyncio.sleep(draws.uniform(0.0, 2.0))
-    await _end(simulation)
+    await _end_quorum_fault(simulation)
 
 
-def _begin(simulation: Simulation, name: str) -> bool:
+def _try_begin_quorum_fault(simulation: Simulation, name: str) -> bool:
     """Return True if a quorum fault may begin, and block other exclusive faults if so.
 
     All brokers must be running, and must have the initial voters as their committed voter set.
@@ -76,16 +76,20 @@ def _begin(simulation: Simulation, name: str) -> bool:
     if simulation.alone or not all(broker.running for broker in simulation.brokers):
         return False
     machines = [brokers[broker.id].quorum.machine for broker in simulation.brokers]
-    settled = len({machine.voter_set for machine in machines}) == 1 and all(
+    voters_are_committed = len({machine.voter_set for machine in machines}) == 1 and all(
         machine.history.latest_offset < machine.high_watermark for machine in machines
     )
-    if not settled or len(machines[0].voters) < 3 or _wrong(simulation) is not None:
+    if (
+        not voters_are_committed
+        or len(machines[0].voters) < 3
+        or _next_voter_to_change(simulation) is not None
+    ):
         return False
     simulation.alone[name] = None
     return True
 
 
-async def _end(simulation: Simulation) -> None:
+async def _end_quorum_fault(simulation: Simulation) -> None:
     if await restore_voters(simulation, _RESTORED_WITHIN_S):
         simulation.alone.clear()
 
@@ -97,7 +101,7 @@ async def restore_voters(simulation: Simulation, timeout_s: float) -> bool:
     """
     cluster = simulation.cluster
     until_s = simulation.now + timeout_s
-    while (wrong := _wrong(simulation)) is not None:
+    while (wrong := _next_voter_to_change(simulation)) is not None:
         if simulation.now >= until_s:
             return False
         try:
@@ -134,7 +138,7 @@ def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
     return True
 
 
-def _wrong(simulation: Simulation) -> int | None:
+def _next_voter_to_change(simulation: Simulation) -> int | None:
     """Return a broker to remove from the voters, or else one to add, or else None."""
     voters = simulation.cluster.voter_set
     hosting = simulation.hosting

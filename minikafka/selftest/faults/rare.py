@@ -42,11 +42,11 @@ _WITHIN_S = 20.0
 
 async def fenced_follower(simulation: Simulation, draws: Random) -> None:
     """Cut a follower off from the controller only, until its leader has applied the fencing."""
-    found = _begin(simulation, draws, "fenced_follower")
-    if found is None:
+    target = _claim_fault_target(simulation, draws, "fenced_follower")
+    if target is None:
         return
-    follower = found[2]
-    controller = found[3]
+    follower = target[2]
+    controller = target[3]
     simulation.faults += 1
     network = simulation.network
     pair = (follower.host.name, controller.host.name)
@@ -61,24 +61,24 @@ async def fenced_follower(simulation: Simulation, draws: Random) -> None:
 
 async def late_leader(simulation: Simulation, draws: Random) -> None:
     """Delay the metadata of a leader while one of its followers is fenced and fetches again."""
-    found = _begin(simulation, draws, "late_leader")
-    if found is None:
+    target = _claim_fault_target(simulation, draws, "late_leader")
+    if target is None:
         return
-    _, leader, follower, controller = found
+    _, leader, follower, controller = target
     simulation.faults += 1
     network = simulation.network
     pair = (controller.host.name, leader.host.name)
-    living = simulation.invariants.model.brokers[controller.id].quorum
+    quorum = simulation.invariants.model.brokers[controller.id].quorum
 
-    def is_decided() -> bool:
+    def is_follower_fenced() -> bool:
         """Return True if the controller has fenced the follower, even if not yet committed."""
-        decides = living.controller
-        return decides is None or not decides.image.is_active(follower.id)
+        active = quorum.controller
+        return active is None or not active.image.is_active(follower.id)
 
     try:
         network.set_link(*pair, latency=(1.8, 2.0), oneway=True)
         network.partition(follower.host, [leader.host.name, controller.host.name])
-        await wait_at_most(simulation, _WITHIN_S, is_decided)
+        await wait_at_most(simulation, _WITHIN_S, is_follower_fenced)
         network.reconnect(follower.host, leader.host.name)
         # Without a reset, the follower's fetch would wait for the next retransmission.
         network.reset(follower.host, leader.host.name)
@@ -91,27 +91,27 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
 
 async def late_wish(simulation: Simulation, draws: Random) -> None:
     """Delay a leader's request to add a follower to the ISR until that broker has restarted."""
-    found = _begin(simulation, draws, "late_wish")
-    if found is None:
+    target = _claim_fault_target(simulation, draws, "late_wish")
+    if target is None:
         return
-    name, leader, follower, controller = found
+    name, leader, follower, controller = target
     simulation.faults += 1
     network = simulation.network
     model = simulation.invariants.model
     pair = leader.host.name, controller.host.name
 
-    def counts_follower() -> bool:
+    def is_follower_in_maximal_isr() -> bool:
         partition = model.brokers[leader.id].replicas.partition(name)
         role = None if partition is None else partition.leader
         return role is not None and follower.id in role.maximal_isr
 
     try:
         network.partition(follower.host, leader.host)
-        await simulation.wait_until(lambda: not counts_follower(), _WITHIN_S)
+        await simulation.wait_until(lambda: not is_follower_in_maximal_isr(), _WITHIN_S)
         network.set_link(*pair, latency=(4.0, 5.0), oneway=True)
         network.reconnect(follower.host, leader.host)
         network.reset(follower.host, leader.host.name)
-        await simulation.wait_until(counts_follower, _WITHIN_S)
+        await simulation.wait_until(is_follower_in_maximal_isr, _WITHIN_S)
         if follower.running:
             await follower.stop()
             follower.restart()
@@ -126,10 +126,10 @@ async def late_wish(simulation: Simulation, draws: Random) -> None:
 
 async def returned_replica(simulation: Simulation, draws: Random) -> None:
     """Reassign a replica away from a follower and back, while the follower cannot fetch."""
-    found = _begin(simulation, draws, "returned_replica")
-    if found is None:
+    target = _claim_fault_target(simulation, draws, "returned_replica")
+    if target is None:
         return
-    name, leader, follower, _ = found
+    name, leader, follower, _ = target
     network = simulation.network
     pair = (leader.host.name, follower.host.name)
     image = simulation.invariants.model.image
@@ -138,9 +138,9 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
         if state is None:
             return
         others = [broker.id for broker in simulation.brokers if broker is not follower]
-        rest = [each for each in state.replicas if each != follower.id]
+        rest = [replica for replica in state.replicas if replica != follower.id]
         # Keep two replicas: with only one, the loss of its disk would be a permitted loss.
-        rest += [each for each in others if each not in rest][: max(0, 2 - len(rest))]
+        rest += [replica for replica in others if replica not in rest][: max(0, 2 - len(rest))]
         simulation.faults += 1
         await simulation.cluster.reassign(*name, rest, timeout=_WITHIN_S)
         network.partition(*pair)
@@ -161,14 +161,16 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
     The leader truncates the batches that only it had, but the delayed responses still have
     them.
     """
-    found = _begin(simulation, draws, "late_answer")
-    if found is None:
+    target = _claim_fault_target(simulation, draws, "late_answer")
+    if target is None:
         return
-    _, leader, follower, _ = found
+    _, leader, follower, _ = target
     simulation.faults += 1
     network = simulation.network
     pair = (leader.host.name, follower.host.name)
-    others = [each.host.name for each in simulation.brokers if each not in (leader, follower)]
+    others = [
+        broker.host.name for broker in simulation.brokers if broker not in (leader, follower)
+    ]
     try:
         slowest = draws.uniform(4.0, 6.0)
         network.set_link(*pair, latency=(slowest * 0.9, slowest), oneway=True)
@@ -198,7 +200,9 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
         state = cluster.describe(name, 0)
         assert state.leader is not None
         leader = simulation.broker(state.leader)
-        [other] = [simulation.broker(each) for each in state.replicas if each != leader.id]
+        [other] = [
+            simulation.broker(replica) for replica in state.replicas if replica != leader.id
+        ]
         simulation.network.partition(leader.host, other.host)
         await simulation.wait_until(
             lambda: cluster.describe(name, 0).isr == {leader.id}, _WITHIN_S
@@ -237,35 +241,39 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
     """
     captured: list[Answer] = []
 
-    def capture(answer: Answer) -> None:
+    def capture_marker_request(answer: Answer) -> None:
         if answer.api_key != ApiKey.WRITE_TXN_MARKERS or captured:
             return
-        if all(each.transaction_version >= V2 for each in answer.request.markers):
+        if all(marker.transaction_version >= V2 for marker in answer.request.markers):
             captured.append(answer)
 
-    simulation.invariants.on_answer.append(capture)
+    simulation.invariants.on_answer.append(capture_marker_request)
     try:
         await simulation.wait_until(lambda: bool(captured), _WITHIN_S)
         [marker] = captured[0].request.markers
-        place = TopicPartition(marker.topics[0].name, marker.topics[0].partition_indexes[0])
+        topic_partition = TopicPartition(
+            marker.topics[0].name, marker.topics[0].partition_indexes[0]
+        )
         leader = captured[0].broker.node_id
 
-        def is_next_open() -> bool:
-            partition = simulation.invariants.model.brokers[leader].replicas.partition(place)
+        def is_next_transaction_open() -> bool:
+            partition = simulation.invariants.model.brokers[leader].replicas.partition(
+                topic_partition
+            )
             entries = {} if partition is None else partition.log.producers.entries
             entry = entries.get(marker.producer_id)
             return entry is not None and entry.transaction_start is not None
 
-        await simulation.wait_until(is_next_open, _WITHIN_S)
+        await simulation.wait_until(is_next_transaction_open, _WITHIN_S)
     except TimeoutError:
         return  # no such transaction
     finally:
-        simulation.invariants.on_answer.remove(capture)
+        simulation.invariants.on_answer.remove(capture_marker_request)
     others = [broker for broker in simulation.brokers if broker.running and broker.id != leader]
     if others:
         simulation.faults += 1
         sender = others[draws.randrange(len(others))]
-        simulation.note(f"{sender.host.name} repeats a marker of {place}")
+        simulation.note(f"{sender.host.name} repeats a marker of {topic_partition}")
         channels = simulation.invariants.model.brokers[sender.id].services.channels
         ask = partial(channels.to(leader, "markers").request, ApiKey.WRITE_TXN_MARKERS, 2)
         simulation.loop.call_soon(ask, captured[0].request, context=sender.host.context())
@@ -275,7 +283,7 @@ Aim = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
 """A partition, its leader, one of its followers, and the controller on a third broker."""
 
 
-def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
+def _claim_fault_target(simulation: Simulation, draws: Random, name: str) -> Aim | None:
     """Choose the target of a fault, and block other exclusive faults.
 
     Return None if a broker is not running, another exclusive fault is active, or no target
@@ -283,14 +291,14 @@ def _begin(simulation: Simulation, draws: Random, name: str) -> Aim | None:
     """
     if simulation.alone or not all_running(simulation):
         return None
-    found = list(_aims(simulation))
-    if not found:
+    targets = list(_candidate_targets(simulation))
+    if not targets:
         return None
     simulation.alone[name] = None
-    return found[draws.randrange(len(found))]
+    return targets[draws.randrange(len(targets))]
 
 
-def _aims(simulation: Simulation) -> Iterator[Aim]:
+def _candidate_targets(simulation: Simulation) -> Iterator[Aim]:
     controller = controller_of(simulation)
     image = simulation.invariants.model.image
     if controller is None or image is None:

@@ -44,10 +44,14 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
             await simulation.cluster.create_topic(_TOPIC, partitions=2, config=_CONFIG)
         # Run the producer on a host that stays up. The task of a fault has no host.
         host = simulation.host(_TOPIC)
-        await host.spawn(_write(simulation, draws, draws.choice((0, V2))), name=_TOPIC)
+        await host.spawn(
+            _write_racing_transactions(simulation, draws, draws.choice((0, V2))), name=_TOPIC
+        )
 
 
-async def _write(simulation: Simulation, draws: Random, version: int) -> None:
+async def _write_racing_transactions(
+    simulation: Simulation, draws: Random, version: int
+) -> None:
     producer = OwnProducer(
         simulation.bootstrap_servers,
         f"{_TOPIC}-{version}",
@@ -63,12 +67,12 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
         for _ in range(_ROUNDS):
             await producer.send(producer.next_batch(first, [b"x"]))
             if version >= V2:
-                await _send_too_much(producer, second)
+                await _send_oversized_batch(producer, second)
                 await producer.end(committed=True)
                 continue
             await producer.add_partition(second)
             late = producer.next_batch(second, [b"late"])
-            links = _answers(simulation, f"{_TOPIC}-{version}", second)
+            links = _coordinator_and_leader_hosts(simulation, f"{_TOPIC}-{version}", second)
             if links is not None:
                 simulation.network.set_link(*links, latency=(0.8, 0.9), oneway=True)
             sending = asyncio.get_running_loop().create_task(producer.send_once(late))
@@ -86,25 +90,25 @@ async def _write(simulation: Simulation, draws: Random, version: int) -> None:
         await producer.close()
 
 
-def _answers(
-    simulation: Simulation, transactional_id: str, place: TopicPartition
+def _coordinator_and_leader_hosts(
+    simulation: Simulation, transactional_id: str, partition: TopicPartition
 ) -> tuple[str, str] | None:
     """Return the hosts of the transaction coordinator and of a partition's leader.
 
     The coordinator confirms transactions to the leader on this link. Return None if one is
     missing, or if both are the same broker.
     """
-    living = next(iter(simulation.invariants.model.brokers.values()))
-    coordinator = living.transactions.coordinator_of(transactional_id)
-    leader = simulation.cluster.leader(*place)
+    node = next(iter(simulation.invariants.model.brokers.values()))
+    coordinator = node.transactions.coordinator_of(transactional_id)
+    leader = simulation.cluster.leader(*partition)
     if coordinator is None or leader is None or coordinator == leader:
         return None
     return f"b{coordinator}", f"b{leader}"
 
 
-async def _send_too_much(producer: OwnProducer, place: TopicPartition) -> None:
+async def _send_oversized_batch(producer: OwnProducer, partition: TopicPartition) -> None:
     """Add a partition to the transaction with a batch that the leader refuses as too large."""
-    sent = producer.next_batch(place, [b"x" * 1_000])
+    sent = producer.next_batch(partition, [b"x" * 1_000])
     try:
         await producer.send_once(sent)
     except KafkaError:
@@ -118,11 +122,11 @@ async def offset_reader(simulation: Simulation, draws: Random) -> None:
     key = ApiKey.OFFSET_FETCH
     while simulation.now < until_s:
         await asyncio.sleep(draws.uniform(0.0, 0.1))
-        for broker, living in simulation.invariants.model.brokers.items():
-            for groups in living.groups.all():
+        for broker, node in simulation.invariants.model.brokers.items():
+            for groups in node.groups.all():
                 index = groups.partition.topic_partition.partition
                 known = () if groups.closed else groups.coordinator.groups()
-                names = [each.group_id for each in known]
+                names = [group.group_id for group in known]
                 if not names or simulation.cluster.leader(OFFSETS_TOPIC, index) != broker:
                     continue
                 asked = [{"group_id": name, "topics": None} for name in names]

@@ -43,7 +43,7 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
 
     This needs `min.insync.replicas` of all three replicas.
     """
-    follower = _follower(simulation)
+    follower = _find_offsets_follower(simulation)
     host = drawn_host(simulation, draws, MEMBER_HOST)
     if follower is None or host is None or simulation.alone:
         return
@@ -58,11 +58,11 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
             restart_if_down(host)
 
 
-def _follower(simulation: Simulation) -> BrokerHost | None:
+def _find_offsets_follower(simulation: Simulation) -> BrokerHost | None:
     """Return a broker that only follows in `__consumer_offsets`, if all brokers run."""
     states = partitions(simulation, OFFSETS_TOPIC) if all_running(simulation) else []
     leaders = [state.leader for state in states]
-    ids = [each for state in states for each in state.replicas if each not in leaders]
+    ids = [replica for state in states for replica in state.replicas if replica not in leaders]
     return next((broker for broker in simulation.brokers if broker.id in ids), None)
 
 
@@ -71,16 +71,20 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
 
     It joins while all other members are down, and stays until the coordinator removes it.
     """
-    group = _group(simulation)
+    group = _find_nonempty_group(simulation)
     if group is None or simulation.alone:
         return
     hosts = member_hosts(simulation, group)
     with exclusive(simulation, "stubborn_member"):
         for host in hosts:
             host.crash()
-        await wait_at_most(simulation, _EMPTY_WITHIN_S, lambda: _group(simulation) is None)
+        await wait_at_most(
+            simulation, _EMPTY_WITHIN_S, lambda: _find_nonempty_group(simulation) is None
+        )
         member_id = short_id(uuid.UUID(int=draws.getrandbits(128)))
-        staying = asyncio.get_running_loop().create_task(_stay(simulation, group, member_id))
+        staying = asyncio.get_running_loop().create_task(
+            _heartbeat_without_revoking(simulation, group, member_id)
+        )
         try:
             await asyncio.sleep(2.0)
             restart_if_down(*hosts)
@@ -89,20 +93,22 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
             staying.cancel()
 
 
-def _group(simulation: Simulation) -> str | None:
+def _find_nonempty_group(simulation: Simulation) -> str | None:
     """Return a group of the consumer protocol that has members, or None."""
     for broker in simulation.invariants.model.brokers.values():
         for groups in broker.groups.all():
-            found: dict[str, ConsumerGroup] = (
+            consumer_groups: dict[str, ConsumerGroup] = (
                 {} if groups.closed else groups.coordinator.table.consumers
             )
-            for name, group in found.items():
+            for name, group in consumer_groups.items():
                 if group.members:
                     return name
     return None
 
 
-async def _stay(simulation: Simulation, group: str, member_id: str) -> None:
+async def _heartbeat_without_revoking(
+    simulation: Simulation, group: str, member_id: str
+) -> None:
     """Join, and keep the first assignment until the coordinator removes the member."""
     shape: dict[str, Any] = {
         "group_id": group,
@@ -117,15 +123,15 @@ async def _stay(simulation: Simulation, group: str, member_id: str) -> None:
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     has_joined = False
     while True:
-        answer = await ask_coordinator(simulation, group, key, 0, shape)
-        if answer.error_code == ErrorCode.NONE:
-            shape["member_epoch"] = answer.member_epoch
+        response = await ask_coordinator(simulation, group, key, 0, shape)
+        if response.error_code == ErrorCode.NONE:
+            shape["member_epoch"] = response.member_epoch
             shape["topic_partitions"] = None
-            if answer.assignment is not None and not has_joined:
+            if response.assignment is not None and not has_joined:
                 has_joined = True
                 shape["topic_partitions"] = [
-                    {"topic_id": each.topic_id, "partitions": list(each.partitions)}
-                    for each in answer.assignment.topic_partitions
+                    {"topic_id": topic.topic_id, "partitions": list(topic.partitions)}
+                    for topic in response.assignment.topic_partitions
                 ]
         elif has_joined:
             return  # removed

@@ -41,29 +41,31 @@ _FENCED_WITHIN_S = 20.0
 _LEFT_WITHIN_S = 5.0
 
 
-def _a_leader(simulation: Simulation, draws: Random) -> BrokerHost | None:
+def _random_leader(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a random partition leader other than the controller, which has to stay healthy."""
     leaders = [partition.leader for partition in partitions(simulation)]
-    found = [
+    candidates = [
         broker
         for broker in simulation.brokers
         if broker.id in leaders and broker.up and not _is_controller(simulation, broker)
     ]
-    return found[draws.randrange(len(found))] if found else None
+    return candidates[draws.randrange(len(candidates))] if candidates else None
 
 
 def _is_controller(simulation: Simulation, broker: BrokerHost) -> bool:
-    living = simulation.invariants.model.brokers.get(broker.id)
-    return living is not None and living.is_controller
+    node = simulation.invariants.model.brokers.get(broker.id)
+    return node is not None and node.is_controller
 
 
 def controller_of(simulation: Simulation) -> BrokerHost | None:
     """Return the broker that is the active controller, or None."""
-    found = [broker for broker in simulation.brokers if _is_controller(simulation, broker)]
-    return found[0] if found else None
+    controllers = [
+        broker for broker in simulation.brokers if _is_controller(simulation, broker)
+    ]
+    return controllers[0] if controllers else None
 
 
-async def _depose(simulation: Simulation, leader: BrokerHost) -> None:
+async def _isolate_until_fenced(simulation: Simulation, leader: BrokerHost) -> None:
     """Cut a broker off from the controller until it is fenced, then heal the link."""
     controller = controller_of(simulation)
     if controller is None:
@@ -82,17 +84,17 @@ def is_fenced(simulation: Simulation, broker: BrokerHost) -> bool:
 async def flap(simulation: Simulation, draws: Random) -> None:
     """Move leaderships away and back again soon after."""
     for _ in range(2):
-        leader = _a_leader(simulation, draws)
+        leader = _random_leader(simulation, draws)
         if leader is None:
             return
         simulation.faults += 1
-        await _depose(simulation, leader)
+        await _isolate_until_fenced(simulation, leader)
         await asyncio.sleep(draws.uniform(0.0, 1.5))
 
 
 async def late_fetch(simulation: Simulation, draws: Random) -> None:
     """Slow the link between two brokers, and change leaders while fetches are in transit."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     others = [
         broker
         for broker in simulation.brokers
@@ -104,17 +106,17 @@ async def late_fetch(simulation: Simulation, draws: Random) -> None:
     other = others[draws.randrange(len(others))]
     slowest = draws.uniform(0.5, 4.0)
     simulation.network.set_link(leader.host.name, other.host.name, latency=(0.1, slowest))
-    await _depose(simulation, leader)
+    await _isolate_until_fenced(simulation, leader)
     await asyncio.sleep(draws.uniform(0.5, 4.0))
     default = simulation.network.default
     simulation.network.set_link(leader.host.name, other.host.name, latency=default.latency)
 
 
-async def _restart(simulation: Simulation, broker: BrokerHost) -> None:
+async def _restart_broker(simulation: Simulation, broker: BrokerHost) -> None:
     """Begin a controlled shutdown of a broker, then kill its process and start it again."""
-    living = simulation.invariants.model.brokers[broker.id]
+    node = simulation.invariants.model.brokers[broker.id]
     incarnation = broker.host.incarnation
-    leaving = broker.host.spawn(living.leave(), name="leave")
+    leaving = broker.host.spawn(node.leave(), name="leave")
     try:
         await asyncio.wait([leaving], timeout=_LEFT_WITHIN_S)  # noqa: TID251 - a single task
     finally:
@@ -128,15 +130,15 @@ async def _restart(simulation: Simulation, broker: BrokerHost) -> None:
 
 async def clean_restart(simulation: Simulation, draws: Random) -> None:
     """Shut a leader down cleanly, which moves its leaderships at once, and start it again."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     if leader is not None and all_running(simulation):
         simulation.faults += 1
-        await _restart(simulation, leader)
+        await _restart_broker(simulation, leader)
 
 
 async def late_follower(simulation: Simulation, draws: Random) -> None:
     """Cut a follower off from the controller while the leader changes and changes back."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     controller = controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
@@ -147,9 +149,9 @@ async def late_follower(simulation: Simulation, draws: Random) -> None:
     try:
         simulation.network.partition(*pair, oneway=True)
         if draws.random() < 0.5 and leader.running:
-            await _restart(simulation, leader)
+            await _restart_broker(simulation, leader)
         else:
-            await _depose(simulation, leader)
+            await _isolate_until_fenced(simulation, leader)
         await wait_at_most(simulation, _FENCED_WITHIN_S, lambda: leads(simulation, leader))
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
@@ -164,7 +166,7 @@ def leads(simulation: Simulation, broker: BrokerHost) -> bool:
 
 async def late_controller(simulation: Simulation, draws: Random) -> None:
     """Delay the controller's metadata to a leader, so that it applies old decisions late."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     controller = controller_of(simulation)
     if leader is None or controller is None:
         return
@@ -180,7 +182,7 @@ async def late_controller(simulation: Simulation, draws: Random) -> None:
 
 async def lost_wish(simulation: Simulation, draws: Random) -> None:
     """Let a leader request a follower's return to the ISR, and lose the request or response."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     controller = controller_of(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
@@ -193,7 +195,7 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
     try:
         network.partition(leader.host.name, other.host.name)
         await wait_at_most(
-            simulation, _FENCED_WITHIN_S, lambda: _is_out(simulation, leader, other)
+            simulation, _FENCED_WITHIN_S, lambda: _has_left_isr(simulation, leader, other)
         )
         network.set_link(*pair, latency=(0.6, 0.7))
         network.reconnect(leader.host.name, other.host.name)
@@ -205,15 +207,15 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
         network.set_link(*pair, latency=network.default.latency)
 
 
-def _is_out(simulation: Simulation, leader: BrokerHost, other: BrokerHost) -> bool:
+def _has_left_isr(simulation: Simulation, leader: BrokerHost, other: BrokerHost) -> bool:
     """Return True if `other` has left the ISR of a partition that `leader` leads."""
-    led = [each for each in partitions(simulation) if each.leader == leader.id]
-    return any(other.id in each.replicas and other.id not in each.isr for each in led)
+    led = [state for state in partitions(simulation) if state.leader == leader.id]
+    return any(other.id in state.replicas and other.id not in state.isr for state in led)
 
 
 async def narrow_link(simulation: Simulation, draws: Random) -> None:
     """Limit the bandwidth between a leader and another broker."""
-    leader = _a_leader(simulation, draws)
+    leader = _random_leader(simulation, draws)
     others = [broker for broker in simulation.brokers if broker is not leader]
     if leader is None:
         return
@@ -249,7 +251,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 
 async def remade_topic(simulation: Simulation, draws: Random) -> None:
     """Delete a topic while one of its replicas is down, and create a topic of the same name."""
-    broker = _a_leader(simulation, draws)
+    broker = _random_leader(simulation, draws)
     if broker is None or not all_running(simulation):
         return
     simulation.faults += 1

@@ -21,7 +21,12 @@ def partitions(simulation: Simulation, topic: str | None = None) -> list[Partiti
     """Return the partitions of one topic, or of all topics, in the newest metadata."""
     image = simulation.invariants.model.image
     topics = () if image is None else image.topics.values()
-    return [state for each in topics if topic in (None, each.name) for state in each.partitions]
+    return [
+        state
+        for topic_image in topics
+        if topic in (None, topic_image.name)
+        for state in topic_image.partitions
+    ]
 
 
 @contextlib.contextmanager

@@ -53,30 +53,32 @@ async def application_pause(simulation: Simulation, draws: Random) -> None:
         host.pause(draws.uniform(1, 14))
 
 
-async def _decider(simulation: Simulation, draws: Random) -> BrokerHost | None:
+async def _choose_coordinator(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a broker that coordinates transactions and may be taken down.
 
     In half of the calls, first wait until some transaction is prepared, so that its markers are
     in flight.
     """
     if draws.random() < 0.5:
-        await wait_at_most(simulation, _DECIDED_WITHIN_S, lambda: _deciding(simulation))
+        await wait_at_most(
+            simulation, _DECIDED_WITHIN_S, lambda: _has_prepared_transaction(simulation)
+        )
     return drawn_leader(simulation, draws, TRANSACTIONS_TOPIC)
 
 
-def _deciding(simulation: Simulation) -> bool:
+def _has_prepared_transaction(simulation: Simulation) -> bool:
     known = simulation.invariants.model.transactions.known.values()
-    return any(each.state in PREPARED for each in known)
+    return any(transaction.state in PREPARED for transaction in known)
 
 
 async def decider_kill(simulation: Simulation, draws: Random) -> None:
     """Kill a transaction coordinator's broker and restart it within 5 seconds."""
-    await crash_for_a_while(simulation, draws, await _decider(simulation, draws))
+    await crash_for_a_while(simulation, draws, await _choose_coordinator(simulation, draws))
 
 
 async def decider_pause(simulation: Simulation, draws: Random) -> None:
     """Pause a transaction coordinator's broker."""
-    broker = await _decider(simulation, draws)
+    broker = await _choose_coordinator(simulation, draws)
     if broker is not None:
         simulation.faults += 1
         broker.pause(draws.uniform(0.5, 8))
@@ -84,7 +86,7 @@ async def decider_pause(simulation: Simulation, draws: Random) -> None:
 
 async def decider_cut(simulation: Simulation, draws: Random) -> None:
     """Cut a transaction coordinator off from its peers until it is deposed or time is up."""
-    broker = await _decider(simulation, draws)
+    broker = await _choose_coordinator(simulation, draws)
     await cut_until_deposed(simulation, draws, broker, TRANSACTIONS_TOPIC)
 
 

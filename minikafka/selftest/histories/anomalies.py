@@ -27,13 +27,13 @@ class Anomaly(NamedTuple):
     """One anomaly; `text` describes an example from the history.
 
     Args:
-        place: partition of the example; None if it is unknown.
+        topic_partition: of the example; None if it is unknown.
         offset: of the example's record; -1 if it is unknown.
     """
 
     name: str
     text: str
-    place: Place | None = None
+    topic_partition: Place | None = None
     offset: int = -1
 
 
@@ -66,7 +66,7 @@ class Rules:
         """Return True if the records of a process may be in the log in another order."""
         return self.reorder_allowed and (self.loss_allowed or process not in self.idempotent)
 
-    def is_promised(self, send: Send) -> bool:
+    def must_be_durable(self, send: Send) -> bool:
         """Return True if a record must stay at the offset that was acknowledged."""
         if send.outcome != "ok":
             return False
@@ -81,251 +81,270 @@ def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
     Raises:
         ValueError: two sends to one topic have the same value.
     """
-    known = _Known(history)
-    passes = [_unknown_values(known)]
+    index = _HistoryIndex(history)
+    passes = [_find_unknown_values(index)]
     if not rules.loss_allowed:
         # After a loss, offsets are assigned again, and consumers that had read them skip records.
-        passes.insert(0, _inconsistent_offsets(known, rules))
-        passes += [_lost_writes(known, rules), _skips(known)]
+        passes.insert(0, _find_inconsistent_offsets(index, rules))
+        passes += [_find_lost_writes(index, rules), _find_skipped_records(index)]
     if rules.idempotent or not rules.duplicates_allowed:
-        passes.append(_duplicates(known, rules))
+        passes.append(_find_duplicates(index, rules))
     if rules.idempotent or not rules.reorder_allowed:
-        passes.append(_reordered_sends(known, rules))
-    passes.append(_nonmonotonic_polls(known))
+        passes.append(_find_reordered_sends(index, rules))
+    passes.append(_find_nonmonotonic_polls(index))
     return [anomaly for one in passes for anomaly in islice(one, FOUND_MAX)]
 
 
-class _Known:
+class _HistoryIndex:
     """A history with the indexes that all checks use.
 
     Attributes:
         sends: by topic and value.
-        first: the lowest offset of each value in the final content, by place and value.
+        first: the lowest offset of each value in the final content, by partition and value.
     """
 
     def __init__(self, history: History) -> None:
         self.history = history
         self.sends: dict[tuple[str, bytes], Send] = {}
         for send in history.sends:
-            if self.sends.setdefault((send.place[0], send.value), send) is not send:
-                raise ValueError(f"{send.value!r} was sent twice to {send.place[0]}")
+            if self.sends.setdefault((send.topic_partition[0], send.value), send) is not send:
+                raise ValueError(f"{send.value!r} was sent twice to {send.topic_partition[0]}")
         self.first: dict[Place, dict[bytes, int]] = {}
-        for place, found in history.final.items():
-            self.first[place] = {value: offset for offset, value in reversed(found)}
+        for topic_partition, records in history.final.items():
+            self.first[topic_partition] = {value: offset for offset, value in reversed(records)}
 
     def reads(self) -> Iterator[_Sighting]:
         """Yield all polls, then the final contents."""
         for poll in self.history.polls:
             if not poll.positioned:
-                yield poll.process, poll.place, poll.records
-        for place, found in self.history.final.items():
-            yield _FINAL_READER, place, found
+                yield poll.process, poll.topic_partition, poll.records
+        for topic_partition, records in self.history.final.items():
+            yield _FINAL_READER, topic_partition, records
 
-    def sightings(self, rules: Rules) -> Iterator[_Sighting]:
+    def reads_and_acks(self, rules: Rules) -> Iterator[_Sighting]:
         """Yield `reads`, then the offsets that were acknowledged to producers."""
         yield from self.reads()
         for send in self.history.sends:
-            if send.offset is None or send.place[1] == NO_PARTITION:
+            if send.offset is None or send.topic_partition[1] == NO_PARTITION:
                 continue
-            if rules.is_promised(send):
-                yield send.process, send.place, [(send.offset, send.value)]
+            if rules.must_be_durable(send):
+                yield send.process, send.topic_partition, [(send.offset, send.value)]
 
-    def where(self, send: Send) -> tuple[Place, int] | None:
-        """Return the final place and offset of a record, or None if it is lost."""
-        topic, partition = send.place
-        places = [send.place]
+    def final_position(self, send: Send) -> tuple[Place, int] | None:
+        """Return the final partition and offset of a record, or None if it is lost."""
+        topic, partition = send.topic_partition
+        candidates = [send.topic_partition]
         if partition == NO_PARTITION:
-            places = [place for place in self.first if place[0] == topic]
-        for place in places:
-            offset = self.first.get(place, {}).get(send.value)
+            candidates = [
+                topic_partition for topic_partition in self.first if topic_partition[0] == topic
+            ]
+        for topic_partition in candidates:
+            offset = self.first.get(topic_partition, {}).get(send.value)
             if offset is not None:
-                return place, offset
+                return topic_partition, offset
         return None
 
-    def was_read(self, send: Send) -> bool:
+    def has_final_content(self, send: Send) -> bool:
         """Return True if the final content of the record's partition is known."""
-        topic, partition = send.place
+        topic, partition = send.topic_partition
         if partition == NO_PARTITION:
-            return any(place[0] == topic for place in self.first)
-        return send.place in self.first
+            return any(topic_partition[0] == topic for topic_partition in self.first)
+        return send.topic_partition in self.first
 
-    def around(self, place: Place, offset: int) -> str:
+    def describe_log_near(self, topic_partition: Place, offset: int) -> str:
         """Describe the final content near an offset."""
-        found = self.history.final.get(place, [])
-        middle = bisect_left(found, (offset,))
+        records = self.history.final.get(topic_partition, [])
+        middle = bisect_left(records, (offset,))
         near = " ".join(
             f"{at}:{value.decode(errors='replace')}"
-            for at, value in found[max(0, middle - _NEAR) : middle + _NEAR + 1]
+            for at, value in records[max(0, middle - _NEAR) : middle + _NEAR + 1]
         )
-        return f"in the end, {_named(place)} has [{near}] there"
+        return f"in the end, {_format_partition(topic_partition)} has [{near}] there"
 
 
-def _named(place: Place) -> str:
-    topic, partition = place
+def _format_partition(topic_partition: Place) -> str:
+    topic, partition = topic_partition
     return f"{topic}-{'?' if partition == NO_PARTITION else partition}"
 
 
-def _known_place(send: Send) -> Place | None:
-    return None if send.place[1] == NO_PARTITION else send.place
+def _partition_if_known(send: Send) -> Place | None:
+    return None if send.topic_partition[1] == NO_PARTITION else send.topic_partition
 
 
-def _inconsistent_offsets(known: _Known, rules: Rules) -> Iterator[Anomaly]:
-    """Two values at one offset."""
+def _find_inconsistent_offsets(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+    """Find offsets at which two different values were seen."""
     seen: dict[Place, dict[int, tuple[bytes, str]]] = {}
-    for who, place, records in known.sightings(rules):
-        at = seen.setdefault(place, {})
+    for process, topic_partition, records in index.reads_and_acks(rules):
+        at = seen.setdefault(topic_partition, {})
         for offset, value in records:
             first = at.get(offset)
             if first is None:
-                at[offset] = (value, who)
+                at[offset] = (value, process)
             elif first[0] != value:
                 yield Anomaly(
                     "inconsistent-offsets",
-                    f"offset {offset} of {_named(place)} has {first[0]!r} for {first[1]} and "
-                    f"{value!r} for {who}; {known.around(place, offset)}",
-                    place,
+                    f"offset {offset} of {_format_partition(topic_partition)} has {first[0]!r} for {first[1]} and "
+                    f"{value!r} for {process}; {index.describe_log_near(topic_partition, offset)}",
+                    topic_partition,
                     offset,
                 )
 
 
-def _unknown_values(known: _Known) -> Iterator[Anomaly]:
-    """A value that was never sent, or whose send certainly failed."""
+def _find_unknown_values(index: _HistoryIndex) -> Iterator[Anomaly]:
+    """Find values that were read, although they were never sent or their send failed."""
     looked_at: dict[Place, set[bytes]] = {}
-    for who, place, records in known.reads():
-        topic, partition = place
-        done = looked_at.setdefault(place, set())
+    for process, topic_partition, records in index.reads():
+        topic, partition = topic_partition
+        done = looked_at.setdefault(topic_partition, set())
         for offset, value in records:
             if value in done:
                 continue
             done.add(value)
-            send = known.sends.get((topic, value))
-            fits = send is not None and send.place[1] in (partition, NO_PARTITION)
+            send = index.sends.get((topic, value))
+            fits = send is not None and send.topic_partition[1] in (partition, NO_PARTITION)
             if send is not None and fits and send.outcome != "fail":
                 continue
-            text = f"{who} read {value!r} at offset {offset} of {_named(place)}"
+            text = f"{process} read {value!r} at offset {offset} of {_format_partition(topic_partition)}"
             if fits:
-                yield Anomaly("failed-read", f"{text}, although its send failed", place, offset)
+                yield Anomaly(
+                    "failed-read", f"{text}, although its send failed", topic_partition, offset
+                )
             else:
                 yield Anomaly(
-                    "unknown-value", f"{text}, but it was never sent there", place, offset
+                    "unknown-value",
+                    f"{text}, but it was never sent there",
+                    topic_partition,
+                    offset,
                 )
 
 
-def _lost_writes(known: _Known, rules: Rules) -> Iterator[Anomaly]:
-    """A record that was acknowledged or read, and is missing in the end."""
+def _find_lost_writes(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+    """Find records that were acknowledged or read, but are missing at the end."""
     reported: set[tuple[str, bytes]] = set()
-    for send in known.history.sends:
-        if rules.is_promised(send) and known.was_read(send) and known.where(send) is None:
-            reported.add((send.place[0], send.value))
+    for send in index.history.sends:
+        if (
+            rules.must_be_durable(send)
+            and index.has_final_content(send)
+            and index.final_position(send) is None
+        ):
+            reported.add((send.topic_partition[0], send.value))
             text = f"{send.value!r} of {send.process} was acknowledged"
             if send.offset is None:
-                text = f"{text} at an unknown offset of {_named(send.place)}"
+                text = (
+                    f"{text} at an unknown offset of {_format_partition(send.topic_partition)}"
+                )
                 yield Anomaly("lost-write", text)
             else:
-                around = known.around(send.place, send.offset)
+                around = index.describe_log_near(send.topic_partition, send.offset)
                 text = f"{text} at offset {send.offset}; {around}"
-                yield Anomaly("lost-write", text, _known_place(send), send.offset)
+                yield Anomaly("lost-write", text, _partition_if_known(send), send.offset)
     # Consumers read only below the high watermark, so even a record with acks=0 must stay.
-    for poll in known.history.polls:
-        there = known.first.get(poll.place)
+    for poll in index.history.polls:
+        there = index.first.get(poll.topic_partition)
         if there is None or poll.positioned:
             continue
         for offset, value in poll.records:
             if value in there:
                 continue
-            key = (poll.place[0], value)
-            if key in known.sends and key not in reported:
+            key = (poll.topic_partition[0], value)
+            if key in index.sends and key not in reported:
                 reported.add(key)
                 text = f"{value!r} was read by {poll.process} at offset {offset}"
-                text = f"{text}; {known.around(poll.place, offset)}"
-                yield Anomaly("lost-write", text, poll.place, offset)
+                text = f"{text}; {index.describe_log_near(poll.topic_partition, offset)}"
+                yield Anomaly("lost-write", text, poll.topic_partition, offset)
 
 
-def _duplicates(known: _Known, rules: Rules) -> Iterator[Anomaly]:
-    """A value at two offsets of a topic."""
+def _find_duplicates(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+    """Find values that appear at two offsets of a topic."""
     reported: set[tuple[str, bytes]] = set()
     seen: dict[str, dict[bytes, tuple[Place, int]]] = {}
-    for who, place, records in known.sightings(rules):
-        if rules.loss_allowed and who != _FINAL_READER:
+    for process, topic_partition, records in index.reads_and_acks(rules):
+        if rules.loss_allowed and process != _FINAL_READER:
             continue  # a lost record may be sent again, to another offset
-        at = seen.setdefault(place[0], {})
+        at = seen.setdefault(topic_partition[0], {})
         for offset, value in records:
             first = at.get(value)
             if first is None:
-                at[value] = (place, offset)
-            elif first != (place, offset) and (place[0], value) not in reported:
-                send = known.sends.get((place[0], value))
+                at[value] = (topic_partition, offset)
+            elif (
+                first != (topic_partition, offset)
+                and (topic_partition[0], value) not in reported
+            ):
+                send = index.sends.get((topic_partition[0], value))
                 if rules.may_repeat("" if send is None else send.process):
                     continue
-                reported.add((place[0], value))
-                text = (
-                    f"{value!r} is at offset {first[1]} of {_named(first[0])} and at {offset}"
-                )
-                around = known.around(place, offset)
-                text = f"{text} of {_named(place)} for {who}; {around}"
-                yield Anomaly("duplicate", text, place, offset)
+                reported.add((topic_partition[0], value))
+                text = f"{value!r} is at offset {first[1]} of {_format_partition(first[0])} and at {offset}"
+                around = index.describe_log_near(topic_partition, offset)
+                text = f"{text} of {_format_partition(topic_partition)} for {process}; {around}"
+                yield Anomaly("duplicate", text, topic_partition, offset)
 
 
-def _reordered_sends(known: _Known, rules: Rules) -> Iterator[Anomaly]:
-    """An acknowledged send that is stored behind a later one of the same process."""
+def _find_reordered_sends(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+    """Find acknowledged records that are stored after a later send of the same process."""
     stored: dict[tuple[str, Place], list[tuple[int, int, bytes]]] = {}
-    for number, send in enumerate(known.history.sends):
-        at = known.where(send) if send.outcome == "ok" else None
+    for number, send in enumerate(index.history.sends):
+        at = index.final_position(send) if send.outcome == "ok" else None
         if at is not None and not rules.may_reorder(send.process):
             stored.setdefault((send.process, at[0]), []).append((at[1], number, send.value))
-    for (_, place), records in stored.items():
+    for (_, topic_partition), records in stored.items():
         latest = (-1, -1, b"")
         for offset, number, value in sorted(records):
             latest = max(latest, (number, offset, value))
             latest_number, ahead, ahead_value = latest
             if number < latest_number:
                 text = f"{ahead_value!r} at {ahead} was sent after {value!r} at {offset}"
-                text = f"{text}; {known.around(place, ahead)}"
-                yield Anomaly("nonmonotonic-send", text, place, ahead)
+                text = f"{text}; {index.describe_log_near(topic_partition, ahead)}"
+                yield Anomaly("nonmonotonic-send", text, topic_partition, ahead)
 
 
-def _nonmonotonic_polls(known: _Known) -> Iterator[Anomaly]:
-    """A process that receives an offset at or below its last one, or below its position."""
+def _find_nonmonotonic_polls(index: _HistoryIndex) -> Iterator[Anomaly]:
+    """Find polls that return an offset below the consumer's position."""
     position: dict[tuple[str, Place], int] = {}
-    for poll in known.history.polls:
-        key = (poll.process, poll.place)
+    for poll in index.history.polls:
+        key = (poll.process, poll.topic_partition)
         if poll.positioned:
             position[key] = poll.records[0][0] - 1 if poll.records else -1
             continue
         last = position.get(key, -1)
         for offset, value in poll.records:
             if offset <= last:
-                where = _named(poll.place)
+                where = _format_partition(poll.topic_partition)
                 text = f"{poll.process} received {value!r} at {offset} of {where} after {last}"
-                yield Anomaly("nonmonotonic-poll", text, poll.place, offset)
+                yield Anomaly("nonmonotonic-poll", text, poll.topic_partition, offset)
             last = offset
         position[key] = last
-    for place, found in known.history.final.items():
-        for (last, _), (offset, value) in pairwise(found):
+    for topic_partition, records in index.history.final.items():
+        for (last, _), (offset, value) in pairwise(records):
             if offset <= last:
-                text = f"{_FINAL_READER} received {value!r} at {offset} of {_named(place)}"
-                yield Anomaly("nonmonotonic-poll", f"{text} after {last}", place, offset)
+                text = f"{_FINAL_READER} received {value!r} at {offset} of {_format_partition(topic_partition)}"
+                yield Anomaly(
+                    "nonmonotonic-poll", f"{text} after {last}", topic_partition, offset
+                )
 
 
-def _skips(known: _Known) -> Iterator[Anomaly]:
-    """A process that misses a record between two that it receives."""
+def _find_skipped_records(index: _HistoryIndex) -> Iterator[Anomaly]:
+    """Find records that a consumer missed between two records that it received."""
     offsets = {
-        place: [offset for offset, _ in found] for place, found in known.history.final.items()
+        topic_partition: [offset for offset, _ in records]
+        for topic_partition, records in index.history.final.items()
     }
     ranks = {
-        place: {offset: rank for rank, offset in enumerate(found)}
-        for place, found in offsets.items()
+        topic_partition: {offset: rank for rank, offset in enumerate(log_offsets)}
+        for topic_partition, log_offsets in offsets.items()
     }
     due: dict[tuple[str, Place], int | None] = {}  # rank of the record to come next
-    for poll in known.history.polls:
-        key = (poll.process, poll.place)
-        ranked = ranks.get(poll.place)
+    for poll in index.history.polls:
+        key = (poll.process, poll.topic_partition)
+        ranked = ranks.get(poll.topic_partition)
         if ranked is None:
             continue
         if poll.positioned:
             # The offset itself may have no record: a gap, or the end of the log.
             wanted = poll.records[0][0] if poll.records else None
-            due[key] = None if wanted is None else bisect_left(offsets[poll.place], wanted)
+            due[key] = (
+                None if wanted is None else bisect_left(offsets[poll.topic_partition], wanted)
+            )
             continue
         for offset, value in poll.records:
             rank = ranked.get(offset)
@@ -333,8 +352,8 @@ def _skips(known: _Known) -> Iterator[Anomaly]:
             if rank is None:
                 continue  # lost, and reported as such
             if next_due is not None and rank > next_due:
-                missed = offsets[poll.place][next_due]
+                missed = offsets[poll.topic_partition][next_due]
                 text = f"{poll.process} received {value!r} at {offset}, but nothing at {missed}"
-                text = f"{text}; {known.around(poll.place, missed)}"
-                yield Anomaly("poll-skip", text, poll.place, missed)
+                text = f"{text}; {index.describe_log_near(poll.topic_partition, missed)}"
+                yield Anomaly("poll-skip", text, poll.topic_partition, missed)
             due[key] = rank + 1

@@ -23,14 +23,14 @@ class Send:
     """One record that a process sent.
 
     Args:
-        place: its partition is `NO_PARTITION` while unknown.
+        topic_partition: its partition is `NO_PARTITION` while unknown.
         acks: -1 for all, 0 or 1.
         offset: as acknowledged; None if unknown.
         completed_ms: virtual or real milliseconds; -1 while the send is open.
     """
 
     process: str
-    place: Place
+    topic_partition: Place
     value: bytes
     acks: int
     invoked_ms: int
@@ -50,7 +50,7 @@ class Poll:
     """
 
     process: str
-    place: Place
+    topic_partition: Place
     records: tuple[tuple[int, bytes], ...]
     at_ms: int
     positioned: bool = False
@@ -80,8 +80,8 @@ class History:
         now_ms: int,
     ) -> Send:
         """Add a send; pass the result to `ok`, `fail` or `info`."""
-        place = (topic, NO_PARTITION if partition is None else partition)
-        send = Send(process, place, value, acks, now_ms)
+        topic_partition = (topic, NO_PARTITION if partition is None else partition)
+        send = Send(process, topic_partition, value, acks, now_ms)
         self.sends.append(send)
         return send
 
@@ -90,7 +90,7 @@ class History:
     ) -> None:
         """Record that a send was acknowledged, at `offset` if that is known."""
         if partition is not None:
-            send.place = (send.place[0], partition)
+            send.topic_partition = (send.topic_partition[0], partition)
         send.offset = offset
         self._complete(send, "ok", now_ms)
 
@@ -106,7 +106,7 @@ class History:
         send.outcome = outcome
         send.completed_ms = now_ms
 
-    def polled(
+    def record_poll(
         self,
         process: str,
         topic: str,
@@ -115,10 +115,10 @@ class History:
         now_ms: int,
     ) -> None:
         """Add the records that a poll returned."""
-        place = (topic, partition)
-        self.polls.append(Poll(process, place, tuple(records), now_ms))
+        topic_partition = (topic, partition)
+        self.polls.append(Poll(process, topic_partition, tuple(records), now_ms))
 
-    def positioned(
+    def record_seek(
         self, process: str, topic: str, partition: int, offset: int | None, now_ms: int
     ) -> None:
         """Record that a process continues at `offset`, after a seek or an assignment.

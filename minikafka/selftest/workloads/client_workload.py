@@ -3,8 +3,7 @@
 Each client runs on its own host and writes its operations to the history, which the trial
 checks at the end. Values contain the producer's name and a count, so each is unique.
 
-A trial's consumer with a rack, which fetches from preferred read replicas (KIP-392).
-
+A consumer with a rack fetches from preferred read replicas (KIP-392). It sends raw requests, because
 aiokafka does not support racks. The rules for Fetch responses check the fetched records.
 """
 
@@ -45,45 +44,51 @@ WATCH_S = 0.5
 
 
 async def read_by_rack(
-    simulation: Simulation, places: list[tuple[str, int]], rack: str
+    simulation: Simulation, partitions: list[tuple[str, int]], rack: str
 ) -> None:
     """Read all partitions until cancelled, each from the replica that its leader names."""
     draws = Random(f"{simulation.seed}:rack-{rack}")  # noqa: S311 - reproducible
-    offsets = dict.fromkeys(places, 0)
+    offsets = dict.fromkeys(partitions, 0)
     nearby: dict[tuple[str, int], int | None] = {}
     while True:
         await asyncio.sleep(draws.expovariate(1 / GAP_S))
-        place = places[draws.randrange(len(places))]
+        topic_partition = partitions[draws.randrange(len(partitions))]
         try:
-            leader = simulation.cluster.leader(*place)
-            broker = nearby.get(place, leader)
+            leader = simulation.cluster.leader(*topic_partition)
+            broker = nearby.get(topic_partition, leader)
             if broker is None:
                 continue
-            result = await _fetch(simulation, broker, place, offsets[place], rack)
+            result = await _fetch(
+                simulation, broker, topic_partition, offsets[topic_partition], rack
+            )
         except KafkaError:
-            nearby.pop(place, None)
+            nearby.pop(topic_partition, None)
             continue
         simulation.operations += 1
         if result.error_code or draws.random() < 0.05:
             # Return to the leader after an error and from time to time, as real clients do.
-            nearby.pop(place, None)
+            nearby.pop(topic_partition, None)
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and broker == leader:
-                offsets[place] = 0
+                offsets[topic_partition] = 0
         elif result.preferred_read_replica >= 0:
-            nearby[place] = result.preferred_read_replica
+            nearby[topic_partition] = result.preferred_read_replica
         for batch in result.batches:
-            offsets[place] = max(offsets[place], batch.next_offset)  # type: ignore[attr-defined]  # in process they are our Batch
+            offsets[topic_partition] = max(offsets[topic_partition], batch.next_offset)  # type: ignore[attr-defined]  # in process they are our Batch
 
 
 async def _fetch(
-    simulation: Simulation, broker: int, place: tuple[str, int], offset: int, rack: str
+    simulation: Simulation,
+    broker: int,
+    topic_partition: tuple[str, int],
+    offset: int,
+    rack: str,
 ) -> FetchPartitionResponse:
-    request = fetch_request({TopicPartition(*place): offset}, WAIT_MS, rack_id=rack)
+    request = fetch_request({TopicPartition(*topic_partition): offset}, WAIT_MS, rack_id=rack)
     client = simulation.cluster.client()
-    answer: FetchResponse = await client.call(broker, ApiKey.FETCH, FETCH_VERSION, request)
-    if answer.error_code:
-        raise KafkaError(ErrorCode(answer.error_code))
-    return answer.topics[0].partitions[0]
+    response: FetchResponse = await client.call(broker, ApiKey.FETCH, FETCH_VERSION, request)
+    if response.error_code:
+        raise KafkaError(ErrorCode(response.error_code))
+    return response.topics[0].partitions[0]
 
 
 class ClientWorkload:
@@ -98,7 +103,7 @@ class ClientWorkload:
         self, simulation: Simulation, topics: dict[str, int], history: History, end_s: float
     ) -> None:
         self._simulation = simulation
-        self._places = [(name, p) for name, count in topics.items() for p in range(count)]
+        self._partitions = [(name, p) for name, count in topics.items() for p in range(count)]
         self._history = history
         self._end_s = end_s
         self._producers: list[asyncio.Task[Any]] = []
@@ -120,11 +125,13 @@ class ClientWorkload:
 
     def add_watcher(self, name: str) -> None:
         """Start a client that repeatedly requests the latest offset of each partition."""
-        self._consumers.append(self._simulation.host(name).spawn(self._watch(name), name=name))
+        self._consumers.append(
+            self._simulation.host(name).spawn(self._poll_end_offsets(name), name=name)
+        )
 
     def add_rack_reader(self, rack: str) -> None:
         """Start a consumer that fetches from replicas in its rack if possible."""
-        work = read_by_rack(self._simulation, self._places, rack)
+        work = read_by_rack(self._simulation, self._partitions, rack)
         name = f"rack-{rack}"
         self._consumers.append(self._simulation.host(name).spawn(work, name=name))
 
@@ -153,17 +160,17 @@ class ClientWorkload:
             request_timeout_ms=REQUEST_TIMEOUT_MS,
             retry_backoff_ms=draws.choice((100, RETRY_BACKOFF_MS, RETRY_BACKOFF_MS)),
         )
-        await _started(producer)
+        await _start_with_retries(producer)
         loop = asyncio.get_running_loop()
         sent = 0
         pending: list[asyncio.Future[Any]] = []
         while loop.time() < self._end_s:
             await asyncio.sleep(draws.expovariate(1 / gap_s))
-            place = self._places[draws.randrange(len(self._places))]
+            topic_partition = self._partitions[draws.randrange(len(self._partitions))]
             for _ in range(draws.choice((1, 5, 10, 20))):
                 value = f"{name}-{sent}".encode()
                 sent += 1
-                future = await self._send(producer, name, acks, place, value)
+                future = await self._send(producer, name, acks, topic_partition, value)
                 if future is not None:
                     pending.append(future)
         for future in pending:
@@ -172,11 +179,16 @@ class ClientWorkload:
         await producer.stop()
 
     async def _send(
-        self, producer: Any, name: str, acks: int | str, place: tuple[str, int], value: bytes
+        self,
+        producer: Any,
+        name: str,
+        acks: int | str,
+        topic_partition: tuple[str, int],
+        value: bytes,
     ) -> asyncio.Future[Any] | None:
         from aiokafka.errors import KafkaError
 
-        topic, partition = place
+        topic, partition = topic_partition
         history = self._history
         simulation = self._simulation
         number = -1 if acks == "all" else int(acks)
@@ -200,15 +212,17 @@ class ClientWorkload:
 
     async def _consume(self, name: str) -> None:
         while True:
-            consumer = self._consumer(name, auto_offset_reset="none", fetch_max_wait_ms=1_000)
-            await _started(consumer)
+            consumer = self._create_consumer(
+                name, auto_offset_reset="none", fetch_max_wait_ms=1_000
+            )
+            await _start_with_retries(consumer)
             try:
                 await self._read(consumer, name)
             finally:
                 await close_consumer(consumer)
             self._simulation.note(f"{name} does not fetch any more")
 
-    def _consumer(self, name: str, **options: object) -> Any:
+    def _create_consumer(self, name: str, **options: object) -> Any:
         from aiokafka import AIOKafkaConsumer
 
         return AIOKafkaConsumer(
@@ -230,26 +244,26 @@ class ClientWorkload:
         from aiokafka import TopicPartition
         from aiokafka.errors import KafkaError, OffsetOutOfRangeError
 
-        partitions = [TopicPartition(*place) for place in self._places]
+        partitions = [TopicPartition(*topic_partition) for topic_partition in self._partitions]
         consumer.assign(partitions)
-        self._start_over(consumer, name, partitions)
+        self._seek_to_beginning(consumer, name, partitions)
         while not consumer._fetcher.error_future.done():
             try:
-                found = await consumer.getmany(timeout_ms=1_000, max_records=200)
+                batches = await consumer.getmany(timeout_ms=1_000, max_records=200)
             except OffsetOutOfRangeError as error:
-                self._start_over(consumer, name, list(error.args[0]))
+                self._seek_to_beginning(consumer, name, list(error.args[0]))
                 continue
             except KafkaError:
                 continue
-            self._note(name, found)
+            self._record_polls(name, batches)
 
-    async def _watch(self, name: str) -> None:
+    async def _poll_end_offsets(self, name: str) -> None:
         from aiokafka import TopicPartition
         from aiokafka.errors import KafkaError
 
-        consumer = self._consumer(name)
-        await _started(consumer)
-        partitions = [TopicPartition(*place) for place in self._places]
+        consumer = self._create_consumer(name)
+        await _start_with_retries(consumer)
+        partitions = [TopicPartition(*topic_partition) for topic_partition in self._partitions]
         try:
             while True:
                 try:
@@ -262,20 +276,22 @@ class ClientWorkload:
         finally:
             await consumer.stop()
 
-    def _note(self, name: str, found: dict[Any, Sequence[Any]]) -> None:
-        for partition, records in found.items():
+    def _record_polls(self, name: str, batches: dict[Any, Sequence[Any]]) -> None:
+        for partition, records in batches.items():
             self._simulation.operations += 1
             pairs = [(record.offset, bytes(record.value)) for record in records]
-            self._history.polled(name, partition.topic, partition.partition, pairs, _now_ms())
+            self._history.record_poll(
+                name, partition.topic, partition.partition, pairs, _now_ms()
+            )
 
-    def _start_over(self, consumer: Any, name: str, partitions: list[Any]) -> None:
+    def _seek_to_beginning(self, consumer: Any, name: str, partitions: list[Any]) -> None:
         """Seek to offset 0: at the start, and if a log is shorter than the read position."""
         for partition in partitions:
             consumer.seek(partition, 0)
-            self._history.positioned(name, partition.topic, partition.partition, 0, _now_ms())
+            self._history.record_seek(name, partition.topic, partition.partition, 0, _now_ms())
 
 
-async def _started(client: Any) -> None:
+async def _start_with_retries(client: Any) -> None:
     """Start a client, and retry until that succeeds."""
     from aiokafka.errors import KafkaError
 
@@ -303,7 +319,7 @@ def _now_ms() -> int:
 
 
 @contextmanager
-def errors_end_run(simulation: Simulation, name: str) -> Iterator[None]:
+def fail_run_on_error(simulation: Simulation, name: str) -> Iterator[None]:
     """End the run if the program of a host fails: no task awaits it, so it would vanish silently."""
     try:
         yield
@@ -327,11 +343,11 @@ async def close_or_restart(
         simulation.note(f"{name} does not close")
         loop = simulation.loop
         host = simulation.host(name)
-        loop.at_ns(loop.now_ns, lambda: _end_process(host))
+        loop.at_ns(loop.now_ns, lambda: _restart_process(host))
         await asyncio.sleep(STOP_S)
 
 
-def _end_process(host: Host) -> None:
+def _restart_process(host: Host) -> None:
     """End a process, and start the next."""
     if host.up and host.program is not None:
         host.crash()

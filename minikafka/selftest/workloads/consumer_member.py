@@ -69,37 +69,45 @@ class ConsumerReading:
 
     # --- positions -------------------------------------------------------------------------
 
-    def keep(self, places: Iterable[TopicPartition]) -> None:
+    def retain_partitions(self, partitions: Iterable[TopicPartition]) -> None:
         """Read exactly these partitions, and drop the positions of all others."""
-        kept = tuple(places)
-        self._positions = {each: at for each, at in self._positions.items() if each in kept}
+        kept = tuple(partitions)
+        self._positions = {
+            partition: at for partition, at in self._positions.items() if partition in kept
+        }
         self._paused = {}
 
-    def pause(self, places: Iterable[TopicPartition]) -> None:
-        """Stop reading these partitions until `keep`."""
-        self._paused.update(dict.fromkeys(places))
+    def pause(self, partitions: Iterable[TopicPartition]) -> None:
+        """Stop reading these partitions until `retain_partitions`."""
+        self._paused.update(dict.fromkeys(partitions))
 
-    def without_position(self, places: Iterable[TopicPartition]) -> tuple[TopicPartition, ...]:
+    def partitions_without_position(
+        self, partitions: Iterable[TopicPartition]
+    ) -> tuple[TopicPartition, ...]:
         """Return the partitions that have no position yet."""
-        return tuple(place for place in places if place not in self._positions)
+        return tuple(partition for partition in partitions if partition not in self._positions)
 
-    def begin(self, place: TopicPartition, offset: int) -> None:
+    def seek(self, partition: TopicPartition, offset: int) -> None:
         """Read a partition from an offset on."""
-        self._positions[place] = offset
+        self._positions[partition] = offset
 
-    def processed(self, place: TopicPartition, records: list[Record]) -> None:
+    def advance_position(self, partition: TopicPartition, records: list[Record]) -> None:
         """Move the position of a partition past these records."""
         if records:
-            self._positions[place] = records[-1].offset + 1
+            self._positions[partition] = records[-1].offset + 1
             self.has_to_commit = True
 
-    def positions(self, places: Iterable[TopicPartition]) -> dict[TopicPartition, int]:
+    def positions(self, partitions: Iterable[TopicPartition]) -> dict[TopicPartition, int]:
         """Return the positions of these partitions. Leave out partitions without a position."""
-        return {place: self._positions[place] for place in places if place in self._positions}
+        return {
+            partition: self._positions[partition]
+            for partition in partitions
+            if partition in self._positions
+        }
 
-    def committed(self, taken: bool) -> None:
+    def record_commit_result(self, succeeded: bool) -> None:
         """Store the result of a commit."""
-        self.has_to_commit = not taken
+        self.has_to_commit = not succeeded
 
     # --- records ---------------------------------------------------------------------------
 
@@ -116,37 +124,40 @@ class ConsumerReading:
             KafkaError: the broker is no longer leader, or there is no leader.
         """
         leaders = self._leaders.by_leader(
-            each for each in self._positions if each not in self._paused
+            partition for partition in self._positions if partition not in self._paused
         )
         if not leaders:
             return {}
         self._next += 1
         leader = sorted(leaders)[self._next % len(leaders)]
-        found: dict[TopicPartition, list[Record]] = {}
+        records: dict[TopicPartition, list[Record]] = {}
         positions = self.positions(leaders[leader])
         request = fetch_request(positions, WAIT_MS if len(leaders) > 1 else 2 * WAIT_MS)
-        for place, result in (await self._cluster.fetch(leader, request)).items():
+        for partition, result in (await self._cluster.fetch(leader, request)).items():
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-                await self._reset_to_earliest(leader, place, reset)
+                await self._reset_to_earliest(leader, partition, reset)
                 continue
             check(result.error_code)
-            found[place], after = read_partition(place, result, self._positions.get(place, 0))
-            if not found[place] and after > self._positions.get(place, after):
-                self._positions[place], self.has_to_commit = after, True
-        self._idle = 0 if any(found.values()) else self._idle + 1
+            records[partition], after = read_partition(
+                partition, result, self._positions.get(partition, 0)
+            )
+            if not records[partition] and after > self._positions.get(partition, after):
+                self._positions[partition] = after
+                self.has_to_commit = True
+        self._idle = 0 if any(records.values()) else self._idle + 1
         if self._idle and self._idle % _IDLE_FETCHES == 0:
             self.has_to_commit = True
-        return found
+        return records
 
     async def _reset_to_earliest(
-        self, leader: int, place: TopicPartition, reset: Callable[[TopicPartition], None]
+        self, leader: int, partition: TopicPartition, reset: Callable[[TopicPartition], None]
     ) -> None:
         earliest = await self._cluster.list_offsets(
-            place.topic, leader, [place.partition], _EARLIEST, 0
+            partition.topic, leader, [partition.partition], _EARLIEST, 0
         )
-        if place in self._positions:
-            self._positions[place] = earliest[place.partition]
-            reset(place)
+        if partition in self._positions:
+            self._positions[partition] = earliest[partition.partition]
+            reset(partition)
 
 
 class MemberContext(Protocol):
@@ -163,11 +174,11 @@ class MemberContext(Protocol):
         ...
 
     @property
-    def ending(self) -> bool:
+    def is_ending(self) -> bool:
         """True if members only process the remaining records."""
         ...
 
-    def read(self, group: str, partition: Any, records: list[Any]) -> None:
+    def record_processed(self, group: str, partition: Any, records: list[Any]) -> None:
         """Store records that a group has processed."""
         ...
 
@@ -192,7 +203,7 @@ class GroupClient:
         bootstrap = self._groups.simulation.bootstrap_servers
         self._link = CoordinatorLink(bootstrap, self._plan.name, self._name, self._draws)
         self._cluster = RemoteCluster(parse_bootstrap_servers(bootstrap), TIMEOUT_S)
-        self._leaders = TopicLeaders(self._cluster, self._read_topics())
+        self._leaders = TopicLeaders(self._cluster, self._subscribed_topics())
         self._member_id = short_id(uuid.UUID(int=self._draws.getrandbits(128)))
         self._epoch = JOIN_EPOCH
         self._target: tuple[TopicPartition, ...] | None = None
@@ -200,39 +211,39 @@ class GroupClient:
             self._link,
             self._HEARTBEAT,
             self._draws,
-            shape=self._shape,
+            shape=self._heartbeat_fields,
             on_response=self._on_response,
-            gone=self._give_up_all,
-            refused=self._refused,
+            gone=self._reset_membership,
+            refused=self._on_heartbeat_error,
         )
 
-    def _read_topics(self) -> list[str]:
+    def _subscribed_topics(self) -> list[str]:
         return self._groups.topics
 
-    def _identity(self) -> dict[str, object]:
+    def _identity_fields(self) -> dict[str, object]:
         return {
             "group_id": self._plan.name,
             "member_id": self._member_id,
             "member_epoch": self._epoch,
         }
 
-    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
+    def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         """Return the fields of the next heartbeat: all fields, or only the changed ones."""
         raise NotImplementedError
 
-    def _on_response(self, answer: Any) -> None:
-        self._epoch = answer.member_epoch
-        if answer.assignment is not None:
+    def _on_response(self, response: Any) -> None:
+        self._epoch = response.member_epoch
+        if response.assignment is not None:
             self._target = tuple(
                 TopicPartition(self._leaders.name(topic.topic_id), number)
-                for topic in answer.assignment.topic_partitions
+                for topic in response.assignment.topic_partitions
                 for number in topic.partitions
             )
 
-    def _refused(self, code: ErrorCode) -> None:
+    def _on_heartbeat_error(self, code: ErrorCode) -> None:
         """React to the error of a heartbeat before `Heartbeats` handles it. For subclasses."""
 
-    def _give_up_all(self) -> None:
+    def _reset_membership(self) -> None:
         self._epoch = JOIN_EPOCH
         self._target = None
 
@@ -249,33 +260,33 @@ class ConsumerProtocolClient(GroupClient):
         self._owned: tuple[TopicPartition, ...] = ()
         self._sends_owned = False
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Read and commit until the member leaves, or another one takes over its instance id.
 
         Cancellation: the member stops without leaving the group.
         """
-        self._views.clear(self._name)
-        await self._prepare()
-        beating = asyncio.get_running_loop().create_task(self._heartbeats.run())
+        self._views.release_all(self._name)
+        await self._prepare_to_join()
+        heartbeat_task = asyncio.get_running_loop().create_task(self._heartbeats.run())
         try:
-            await self._work(beating)
+            await self._poll_loop(heartbeat_task)
         finally:
-            beating.cancel()
-            self._views.clear(self._name)
+            heartbeat_task.cancel()
+            self._views.release_all(self._name)
             await self._cluster.close()
-        if not await wait_cancelled(beating):
+        if not await wait_cancelled(heartbeat_task):
             await self._leave()
         await self._link.forget()
 
-    async def _prepare(self) -> None:
+    async def _prepare_to_join(self) -> None:
         """Wait for the ids of all topics, because heartbeats identify topics by id."""
         await self._leaders.refresh_until_known(self._draws)
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
+    def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         shape: dict[str, object] = {
-            **self._identity(),
+            **self._identity_fields(),
             "instance_id": self._name if self._plan.static else None,
             "rebalance_timeout": -1,
             "topic_partitions": None,
@@ -285,28 +296,32 @@ class ConsumerProtocolClient(GroupClient):
             shape["subscribed_topic_names"] = list(self._groups.topics)
             shape["server_assignor"] = self._plan.assignor
         if sends_all_fields or self._sends_owned:
-            shape["topic_partitions"] = self._said()
+            shape["topic_partitions"] = self._owned_partitions_by_topic()
         self._sends_owned = False
         return shape
 
-    def _said(self) -> list[Mapping[str, object]]:
+    def _owned_partitions_by_topic(self) -> list[Mapping[str, object]]:
         topic_id = self._leaders.topic_id
         return by_topic(
             ((topic_id(topic), number) for topic, number in self._owned), "topic_id"
         )
 
-    def _give_up_all(self) -> None:
+    def _reset_membership(self) -> None:
         self._groups.simulation.note(f"{self._name} gives up all and joins anew")
         self._lives += 1
-        super()._give_up_all()
+        super()._reset_membership()
         self._owned = ()
-        self._views.clear(self._name)
-        self._reading.keep(())
+        self._views.release_all(self._name)
+        self._reading.retain_partitions(())
 
     async def _leave(self) -> None:
         """Leave the group. A static member sends the epoch for a temporary leave."""
         epoch = LEAVE_STATIC_EPOCH if self._plan.static else LEAVE_EPOCH
-        shape = {**self._shape(False), "member_epoch": epoch, "topic_partitions": None}
+        shape = {
+            **self._heartbeat_fields(False),
+            "member_epoch": epoch,
+            "topic_partitions": None,
+        }
         try:
             await self._link.ask(ApiKey.CONSUMER_GROUP_HEARTBEAT, shape)
         except (ConnectionLost, KafkaError):
@@ -314,37 +329,39 @@ class ConsumerProtocolClient(GroupClient):
 
     # --- reading ---------------------------------------------------------------------------
 
-    async def _work(self, beating: asyncio.Task[None]) -> None:
+    async def _poll_loop(self, heartbeat_task: asyncio.Task[None]) -> None:
         """Read until the member leaves. Reconcile with the target assignment between reads."""
         backoff = Backoff(self._draws)
-        while not beating.done():
+        while not heartbeat_task.done():
             try:
                 if not self._leaders.known:
                     await self._leaders.refresh()
                 await self._reconcile()
-                if not self._groups.ending and self._draws.random() < _LEAVES:
+                if not self._groups.is_ending and self._draws.random() < _LEAVES:
                     await self._commit(self._owned)
                     return
-                await self._read()
+                await self._poll_once()
             except (ConnectionLost, KafkaError):
                 self._leaders.forget()
                 await backoff.wait()
             else:
                 backoff.reset()
 
-    async def _read(self) -> None:
+    async def _poll_once(self) -> None:
         lives = self._lives
         if not self._owned:
             await asyncio.sleep(_IDLE_S)
             return
-        missing = self._reading.without_position(self._owned)
+        missing = self._reading.partitions_without_position(self._owned)
         if missing and not await self._fetch_offsets(missing):
             await asyncio.sleep(_IDLE_S)
             return
-        for place, records in (await self._reading.fetch(self._views.reset)).items():
-            if lives == self._lives and place in self._owned:
-                self._groups.read(self._plan.name, place, records)
-                self._reading.processed(place, records)
+        for partition, records in (
+            await self._reading.fetch(self._views.record_offset_reset)
+        ).items():
+            if lives == self._lives and partition in self._owned:
+                self._groups.record_processed(self._plan.name, partition, records)
+                self._reading.advance_position(partition, records)
         if lives == self._lives and self._reading.has_to_commit:
             await self._commit(self._owned)
 
@@ -354,26 +371,26 @@ class ConsumerProtocolClient(GroupClient):
         lives = self._lives
         if target is None or sorted(target) == sorted(self._owned):
             return
-        revoked = tuple(place for place in self._owned if place not in target)
+        revoked = tuple(partition for partition in self._owned if partition not in target)
         if revoked:
             self._reading.pause(revoked)
             for _ in range(_COMMITS):
                 if lives != self._lives or await self._commit(revoked):
                     break
                 await asyncio.sleep(_IDLE_S)
-            if not self._groups.ending and self._draws.random() < _DAWDLES:
+            if not self._groups.is_ending and self._draws.random() < _DAWDLES:
                 await asyncio.sleep(self._draws.uniform(0, self._plan.rebalance_ms / 700))
             if lives != self._lives:
                 return
-        self._views.drop(self._name, revoked)
-        added = tuple(place for place in target if place not in self._owned)
+        self._views.release_partitions(self._name, revoked)
+        added = tuple(partition for partition in target if partition not in self._owned)
         self._owned = target
-        self._reading.keep(target)
-        self._views.take(self._name, self._member_id, added)
+        self._reading.retain_partitions(target)
+        self._views.claim_partitions(self._name, self._member_id, added)
         self._sends_owned = True
-        self._heartbeats.hurry()
+        self._heartbeats.send_now()
 
-    async def _fetch_offsets(self, places: tuple[TopicPartition, ...]) -> bool:
+    async def _fetch_offsets(self, partitions: tuple[TopicPartition, ...]) -> bool:
         """Set the positions to the group's committed offsets.
 
         Return False if the coordinator responds with an error, or the member was fenced
@@ -381,12 +398,12 @@ class ConsumerProtocolClient(GroupClient):
         """
         lives = self._lives
         group = {
-            **self._identity(),
-            "topics": by_topic(places, partitions="partition_indexes"),
+            **self._identity_fields(),
+            "topics": by_topic(partitions, partitions="partition_indexes"),
         }
         shape = {"groups": [group], "require_stable": True}
-        answer = await self._link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
-        [result] = answer.groups
+        response = await self._link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
+        [result] = response.groups
         if result.error_code != ErrorCode.NONE:
             if result.error_code in LOOK_ELSEWHERE:
                 await self._link.forget()
@@ -394,16 +411,16 @@ class ConsumerProtocolClient(GroupClient):
         if lives != self._lives:
             return False
         for topic in result.topics:
-            for each in topic.partitions:
-                place = TopicPartition(topic.name, each.partition_index)
-                if each.error_code == ErrorCode.NONE and place in self._owned:
-                    self._views.fetched(place, each.committed_offset)
-                    self._reading.begin(place, max(each.committed_offset, 0))
+            for entry in topic.partitions:
+                partition = TopicPartition(topic.name, entry.partition_index)
+                if entry.error_code == ErrorCode.NONE and partition in self._owned:
+                    self._views.check_fetched_offset(partition, entry.committed_offset)
+                    self._reading.seek(partition, max(entry.committed_offset, 0))
         return True
 
-    async def _commit(self, places: tuple[TopicPartition, ...]) -> bool:
+    async def _commit(self, partitions: tuple[TopicPartition, ...]) -> bool:
         """Commit the positions. Return False unless the coordinator confirms all of them."""
-        positions = self._reading.positions(places)
+        positions = self._reading.positions(partitions)
         if not positions:
             return True
         shape = {
@@ -413,32 +430,32 @@ class ConsumerProtocolClient(GroupClient):
             "group_instance_id": self._name if self._plan.static else None,
             "topics": by_topic(
                 (
-                    place.topic,
+                    partition.topic,
                     {
-                        "partition_index": place.partition,
+                        "partition_index": partition.partition,
                         "committed_offset": offset,
                         "committed_metadata": self._member_id,
                     },
                 )
-                for place, offset in positions.items()
+                for partition, offset in positions.items()
             ),
         }
         try:
-            answer = await self._link.ask(ApiKey.OFFSET_COMMIT, shape, _NAMED)
+            response = await self._link.ask(ApiKey.OFFSET_COMMIT, shape, _NAMED)
         except (ConnectionLost, KafkaError):
-            for place, offset in positions.items():
-                self._views.unanswered(place, offset)
+            for partition, offset in positions.items():
+                self._views.record_unconfirmed_commit(partition, offset)
             return False
-        taken = True
-        for topic in answer.topics:
-            for each in topic.partitions:
-                place = TopicPartition(topic.name, each.partition_index)
-                if each.error_code == ErrorCode.NONE:
-                    self._views.acknowledged(place, positions[place])
+        succeeded = True
+        for topic in response.topics:
+            for entry in topic.partitions:
+                partition = TopicPartition(topic.name, entry.partition_index)
+                if entry.error_code == ErrorCode.NONE:
+                    self._views.record_commit(partition, positions[partition])
                     continue
-                taken = False
-                self._views.unanswered(place, positions[place])
-                if each.error_code in LOOK_ELSEWHERE:
+                succeeded = False
+                self._views.record_unconfirmed_commit(partition, positions[partition])
+                if entry.error_code in LOOK_ELSEWHERE:
                     await self._link.forget()
-        self._reading.committed(taken)
-        return taken
+        self._reading.record_commit_result(succeeded)
+        return succeeded

@@ -22,7 +22,7 @@ from minikafka.core.groups.state.consumer_group import ConsumerState
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.selftest.faults.group import MEMBER_HOST
 from minikafka.selftest.profiles import GroupPlan
-from minikafka.selftest.workloads.client_workload import close_or_restart, errors_end_run
+from minikafka.selftest.workloads.client_workload import close_or_restart, fail_run_on_error
 from minikafka.selftest.workloads.consumer_member import ConsumerProtocolClient, MemberContext
 from minikafka.selftest.workloads.member_views import MemberViews
 from minikafka.selftest.workloads.share_member import ShareGroupClient
@@ -63,20 +63,20 @@ class OwnMember:
     _name: str
     _lives: int = 0
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Join, read and leave repeatedly. An unexpected error ends the run."""
         client = _CLIENTS[self._plan.protocol]
-        with errors_end_run(self._groups.simulation, self._name):
+        with fail_run_on_error(self._groups.simulation, self._name):
             while True:
                 self._lives += 1
                 seed = self._groups.simulation.seed
                 draws = Random(f"{seed}:{self._name}:{self._lives}")  # noqa: S311 - reproducible
-                await client(self._groups, self._plan, self._views, self._name, draws).live()
+                await client(self._groups, self._plan, self._views, self._name, draws).run()
                 await asyncio.sleep(draws.uniform(0.0, 4.0))
 
 
-def unmet_consumers(
-    coordinator: GroupCoordinator, plan: GroupPlan, places: Sequence[TopicPartition]
+def consumer_group_problem(
+    coordinator: GroupCoordinator, plan: GroupPlan, partitions: Sequence[TopicPartition]
 ) -> str | None:
     """Return why a group of the consumer protocol has not converged (L7), or None."""
     group = coordinator.consumer_group(plan.name)
@@ -85,14 +85,14 @@ def unmet_consumers(
     if len(group.members) != plan.members:
         return f"it has the members {list(group.members)}, not {plan.members}"
     assigned = [
-        place for member in group.members.values() for place in owned_partitions(member)
+        partition for member in group.members.values() for partition in owned_partitions(member)
     ]
-    if len(assigned) == len(set(assigned)) == len(places):
+    if len(assigned) == len(set(assigned)) == len(partitions):
         return None
-    return f"of {len(places)} partitions only these are assigned: {sorted(assigned)}"
+    return f"of {len(partitions)} partitions only these are assigned: {sorted(assigned)}"
 
 
-def unmet_streams(coordinator: GroupCoordinator, plan: GroupPlan) -> str | None:
+def streams_group_problem(coordinator: GroupCoordinator, plan: GroupPlan) -> str | None:
     """Return why a streams group has not converged (L7), or None."""
     group = coordinator.table.streams.get(plan.name)
     if group is None or group.state_name != "Stable":
@@ -100,20 +100,20 @@ def unmet_streams(coordinator: GroupCoordinator, plan: GroupPlan) -> str | None:
     if len(group.members) != plan.members:
         return f"it has the members {list(group.members)}, not {plan.members}"
     subtopologies = group.configured.subtopologies if group.configured else None
-    count = sum(each.task_count for each in (subtopologies or {}).values())
+    count = sum(subtopology.task_count for subtopology in (subtopologies or {}).values())
     assigned = [
-        place for member in group.members.values() for place in owned_partitions(member)
+        partition for member in group.members.values() for partition in owned_partitions(member)
     ]
     if count and len(assigned) == len(set(assigned)) == count:
         return None
     return f"of {count} tasks only these are assigned: {sorted(assigned)}"
 
 
-def unmet_shares(
+def share_group_problem(
     coordinator: GroupCoordinator,
     plan: GroupPlan,
     model: ClusterModel,
-    places: Sequence[TopicPartition],
+    partitions: Sequence[TopicPartition],
 ) -> str | None:
     """Return why a share group has not processed all committed records (L10), or None."""
     group = coordinator.table.shares.get(plan.name)
@@ -122,17 +122,23 @@ def unmet_shares(
         return f"it has the members {members}, not {plan.members}"
     if model.may_have_lost_group(plan.name):
         return None
-    for place in places:
-        partition = model.leader_replica(place)
+    for topic_partition in partitions:
+        partition = model.leader_replica(topic_partition)
         if partition is None:
-            return f"{place} has no leader"
+            return f"{topic_partition} has no leader"
         log = partition.log
-        share = model.shares.for_key(ShareKey(plan.name, log.topic_id, place.partition))
+        share = model.shares.for_key(
+            ShareKey(plan.name, log.topic_id, topic_partition.partition)
+        )
         start = max(log.log_start_offset, share.start_offset)
-        left = [each for each in range(start, log.high_watermark) if not share.is_done(each)]
+        left = [
+            offset for offset in range(start, log.high_watermark) if not share.is_done(offset)
+        ]
         if left:
-            text = f"{place} has {len(left)} unprocessed records; the first is {left[0]}"
-            return Problem(text, place, left[0], group=plan.name)
+            text = (
+                f"{topic_partition} has {len(left)} unprocessed records; the first is {left[0]}"
+            )
+            return Problem(text, topic_partition, left[0], group=plan.name)
     return None
 
 
@@ -155,7 +161,9 @@ class GroupWorkload:
         end_s: float,
     ) -> None:
         self._simulation = simulation
-        self._places = [TopicPartition(name, p) for name, n in topics.items() for p in range(n)]
+        self._partitions = [
+            TopicPartition(name, p) for name, n in topics.items() for p in range(n)
+        ]
         self._plans = plans
         self._end_s = end_s
         self._tasks: list[asyncio.Task[Any]] = []
@@ -171,10 +179,10 @@ class GroupWorkload:
         for plan in self._plans:
             for number in range(plan.members):
                 name = f"{MEMBER_HOST}{plan.name}-{number}"
-                member = self._member(plan, name)
-                self._tasks.append(self._simulation.host(name).start(member.live))
+                member = self._create_member(plan, name)
+                self._tasks.append(self._simulation.host(name).start(member.run))
 
-    def _member(self, plan: GroupPlan, name: str) -> _Member | OwnMember:
+    def _create_member(self, plan: GroupPlan, name: str) -> _Member | OwnMember:
         if plan.protocol == "classic":
             return _Member(self, plan, name)
         views = self._views.setdefault(plan.name, MemberViews(self._simulation, plan.name))
@@ -199,40 +207,46 @@ class GroupWorkload:
     @property
     def topics(self) -> list[str]:
         """The topics that every member subscribes to."""
-        return list(dict.fromkeys(place.topic for place in self._places))
+        return list(
+            dict.fromkeys(topic_partition.topic for topic_partition in self._partitions)
+        )
 
     @property
-    def ending(self) -> bool:
+    def is_ending(self) -> bool:
         """True if members only process the remaining records."""
         return self._simulation.now >= self._end_s
 
-    def read(self, group: str, partition: Any, records: list[Any]) -> None:
+    def record_processed(self, group: str, partition: Any, records: list[Any]) -> None:
         """Store records that a group has processed."""
         self._simulation.operations += 1
         processed = self.processed[group]
         for record in records:
             processed[partition.topic, partition.partition, bytes(record.value)] = None
 
-    def owns(self, group: str, generation: int, member: str, partitions: Any) -> None:
+    def record_ownership(
+        self, group: str, generation: int, member: str, partitions: Any
+    ) -> None:
         """Store a member's partitions. No other member of the generation may own them (G2).
 
         After a permitted loss of its records, a group starts again with generation 1.
         """
-        losses = self._losses()
-        for each in sorted(partitions):
-            place = TopicPartition(each.topic, each.partition)
-            owner = self._owners.setdefault((losses, group, generation, place), member)
+        losses = self._count_offsets_topic_losses()
+        for assigned in sorted(partitions):
+            topic_partition = TopicPartition(assigned.topic, assigned.partition)
+            owner = self._owners.setdefault(
+                (losses, group, generation, topic_partition), member
+            )
             if owner != member:
                 self._simulation.violated(
                     "G2",
                     (
-                        f"{owner} and {member} of group {group} both own {place} in generation "
+                        f"{owner} and {member} of group {group} both own {topic_partition} in generation "
                         f"{generation}"
                     ),
-                    Subject(place, group=group),
+                    Subject(topic_partition, group=group),
                 )
 
-    def _losses(self) -> int:
+    def _count_offsets_topic_losses(self) -> int:
         """Count the permitted losses and unclean elections in `__consumer_offsets`."""
         model = self._simulation.invariants.model
         topic = None if model.image is None else model.image.topics.get(OFFSETS_TOPIC)
@@ -244,56 +258,62 @@ class GroupWorkload:
 
     # --- checks ----------------------------------------------------------------------------
 
-    async def settled(self, timeout: float) -> None:
+    async def wait_until_converged(self, timeout: float) -> None:
         """Wait until every group is stable and has committed the end of all partitions.
 
         Raises:
             Violation: L7, or L10 for a share group, after `timeout` virtual seconds.
         """
         try:
-            await self._simulation.wait_until(lambda: self.unmet() is None, timeout)
+            await self._simulation.wait_until(
+                lambda: self.convergence_problem() is None, timeout
+            )
         except TimeoutError:
-            late = next((plan for plan in self._plans if self._unmet(plan)), None)
+            late = next(
+                (plan for plan in self._plans if self._group_convergence_problem(plan)), None
+            )
             rule = "L10" if late is not None and late.protocol == "share" else "L7"
-            missing = None if late is None else self._unmet(late)
+            missing = None if late is None else self._group_convergence_problem(late)
             subject = Subject(group=None if late is None else late.name)
             if isinstance(missing, Problem):
                 subject = missing.subject
-            text = f"{self.unmet() or 'met at last'}, after {timeout:g} s of waiting"
+            text = (
+                f"{self.convergence_problem() or 'met at last'}, after {timeout:g} s of waiting"
+            )
             self._simulation.violated(rule, text, subject)
             raise
 
-    def unmet(self) -> str | None:
+    def convergence_problem(self) -> str | None:
         """Return the first group that has not converged, with the reason, or None."""
         for plan in self._plans:
-            missing = self._unmet(plan)
+            missing = self._group_convergence_problem(plan)
             if missing is not None:
                 return f"group {plan.name}: {missing}"
         return None
 
-    def _unmet(self, plan: GroupPlan) -> str | None:
+    def _group_convergence_problem(self, plan: GroupPlan) -> str | None:
         coordinator = self._coordinator(plan.name)
         if coordinator is None or coordinator.loading:
             return "no coordinator"
-        if self._waits_for_the_clock(plan.name):
+        if self._is_assignment_delayed_by_skew(plan.name):
             return None
         if plan.protocol == "consumer":
-            missing = unmet_consumers(coordinator.coordinator, plan, self._places)
-            return missing or self._lag(coordinator, plan.name)
+            missing = consumer_group_problem(coordinator.coordinator, plan, self._partitions)
+            return missing or self._describe_lag(coordinator, plan.name)
         if plan.protocol == "streams":
-            missing = unmet_streams(coordinator.coordinator, plan)
-            return missing or self._lag(coordinator, plan.name)
+            missing = streams_group_problem(coordinator.coordinator, plan)
+            return missing or self._describe_lag(coordinator, plan.name)
         if plan.protocol == "share":
             model = self._simulation.invariants.model
-            return unmet_shares(coordinator.coordinator, plan, model, self._places)
+            return share_group_problem(coordinator.coordinator, plan, model, self._partitions)
         group = coordinator.coordinator.group(plan.name)
         if group is None or group.state is not GroupState.STABLE:
             return "unknown" if group is None else group.state.value
         if len(group.members) != plan.members:
             return f"it has the members {list(group.members)}, not {plan.members}"
-        return self._not_shared(group) or self._lag(coordinator, plan.name)
+        return self._assignment_problem(group) or self._describe_lag(coordinator, plan.name)
 
-    def _waits_for_the_clock(self, group_id: str) -> bool:
+    def _is_assignment_delayed_by_skew(self, group_id: str) -> bool:
         """Return True if a group needs an assignment, and its last one is dated after the trial.
 
         A coordinator whose clock was ahead has stored that time. As in Kafka, the assignment
@@ -312,26 +332,28 @@ class GroupWorkload:
             return False
         return group.assigned_at_ms > self._simulation.loop.wall_ns() // 1_000_000 + _DAY_MS
 
-    def _not_shared(self, group: ClassicGroup) -> str | None:
+    def _assignment_problem(self, group: ClassicGroup) -> str | None:
         owned = [
-            each
+            partition
             for member in group.members.values()
-            for each in assigned_partitions(member.assignment)
+            for partition in assigned_partitions(member.assignment)
         ]
-        if sorted(owned) == sorted(tuple(place) for place in self._places):
+        if sorted(owned) == sorted(
+            tuple(topic_partition) for topic_partition in self._partitions
+        ):
             return None
-        return f"of {len(self._places)} partitions only these are assigned: {sorted(owned)}"
+        return f"of {len(self._partitions)} partitions only these are assigned: {sorted(owned)}"
 
-    def _lag(self, coordinator: GroupCoordinatorRunner, group_id: str) -> str | None:
+    def _describe_lag(self, coordinator: GroupCoordinatorRunner, group_id: str) -> str | None:
         committed = coordinator.coordinator.committed_offsets_of(group_id)
-        for place in self._places:
-            partition = self._simulation.invariants.model.leader_replica(place)
+        for topic_partition in self._partitions:
+            partition = self._simulation.invariants.model.leader_replica(topic_partition)
             if partition is None:
-                return f"{place} has no leader"
+                return f"{topic_partition} has no leader"
             end = partition.log.high_watermark
-            value = committed.get(place)
+            value = committed.get(topic_partition)
             if end and (value is None or value.offset != end):
-                return f"{place} ends at {end}, but the committed offset is {value}"
+                return f"{topic_partition} ends at {end}, but the committed offset is {value}"
         return None
 
     def _coordinator(self, group_id: str) -> GroupCoordinatorRunner | None:
@@ -348,7 +370,7 @@ class GroupWorkload:
                     return None
         return None
 
-    def skipped(self) -> str | None:
+    def find_skipped_record(self) -> str | None:
         """Return a problem if a group that commits manually has skipped a record, or None.
 
         Only records that were acknowledged with acks=all count.
@@ -357,7 +379,7 @@ class GroupWorkload:
         image = model.image
         assert image is not None
         for plan in self._plans:
-            if not plan.by_hand or self._waits_for_the_clock(plan.name):
+            if not plan.by_hand or self._is_assignment_delayed_by_skew(plan.name):
                 continue
             processed = self.processed[plan.name]
             for topic in self.topics:
@@ -368,8 +390,8 @@ class GroupWorkload:
                         continue
                     if (topic, record.partition, record.value) not in processed:
                         text = f"group {plan.name} has skipped a record of {topic}: {record}"
-                        place = TopicPartition(topic, record.partition)
-                        return Problem(text, place, record.offset, group=plan.name)
+                        topic_partition = TopicPartition(topic, record.partition)
+                        return Problem(text, topic_partition, record.offset, group=plan.name)
         return None
 
 
@@ -383,12 +405,12 @@ class _Member:
         self._lives = 0
         self._commits = 0
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Read and commit until cancelled. An unexpected error ends the run."""
-        with errors_end_run(self._groups.simulation, self._name):
-            await self._live()
+        with fail_run_on_error(self._groups.simulation, self._name):
+            await self._consume_with_restarts()
 
-    async def _live(self) -> None:
+    async def _consume_with_restarts(self) -> None:
         """Read and commit in a loop, with a new consumer after each error or leave."""
         from aiokafka.errors import KafkaError
 
@@ -396,10 +418,10 @@ class _Member:
         seed = self._groups.simulation.seed
         draws = Random(f"{seed}:{self._name}:{self._lives}")  # noqa: S311 - reproducible
         while True:
-            consumer = self._consumer(draws)
+            consumer = self._create_consumer(draws)
             try:
                 await consumer.start()
-                await self._work(consumer, draws)
+                await self._poll_loop(consumer, draws)
             except (KafkaError, OSError, KeyError):
                 # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
                 await asyncio.sleep(RETRY_S)
@@ -417,7 +439,7 @@ class _Member:
         """
         await close_or_restart(self._groups.simulation, self._name, consumer)
 
-    def _consumer(self, draws: Random) -> Any:
+    def _create_consumer(self, draws: Random) -> Any:
         from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
 
         groups = self._groups
@@ -430,14 +452,14 @@ class _Member:
 
             async def on_partitions_assigned(self, assigned: Any) -> None:
                 generation = consumer._coordinator.generation
-                groups.owns(plan.name, generation, name, assigned)
+                groups.record_ownership(plan.name, generation, name, assigned)
 
         consumer = AIOKafkaConsumer(
             bootstrap_servers=groups.simulation.bootstrap_servers,
             client_id=name,
             group_id=plan.name,
             group_instance_id=name if plan.static else None,
-            partition_assignment_strategy=(_assignor(plan.assignor),),
+            partition_assignment_strategy=(_new_assignor_class(plan.assignor),),
             enable_auto_commit=not plan.by_hand,
             auto_commit_interval_ms=2_000,
             auto_offset_reset="earliest",
@@ -451,22 +473,22 @@ class _Member:
         consumer.subscribe(groups.topics, listener=Listener())
         return consumer
 
-    async def _work(self, consumer: Any, draws: Random) -> None:
+    async def _poll_loop(self, consumer: Any, draws: Random) -> None:
         """Process records until the member leaves."""
         idle = 0
-        while self._groups.ending or draws.random() >= LEAVES:
-            found = await consumer.getmany(timeout_ms=1_500, max_records=50)
-            for partition, records in found.items():
-                self._groups.read(self._plan.name, partition, records)
+        while self._groups.is_ending or draws.random() >= LEAVES:
+            batches = await consumer.getmany(timeout_ms=1_500, max_records=50)
+            for partition, records in batches.items():
+                self._groups.record_processed(self._plan.name, partition, records)
             if consumer._fetcher.error_future.done():
-                # A KeyError as in `_live` ends the fetcher, and aiokafka 0.14 hides that.
+                # A KeyError as in `_consume_with_restarts` ends the fetcher, and aiokafka 0.14 hides that.
                 self._groups.simulation.note(f"{self._name} does not fetch any more")
                 return
-            idle = 0 if found else idle + 1
-            if self._plan.by_hand and (found or idle % IDLE_POLLS == 0):
-                await self._commit(consumer, found)
+            idle = 0 if batches else idle + 1
+            if self._plan.by_hand and (batches or idle % IDLE_POLLS == 0):
+                await self._commit(consumer, batches)
 
-    async def _commit(self, consumer: Any, found: Mapping[Any, list[Any]]) -> None:
+    async def _commit(self, consumer: Any, batches: Mapping[Any, list[Any]]) -> None:
         """Commit the offsets after these records, or the current positions without records."""
         from aiokafka.errors import CommitFailedError, IllegalStateError
         from aiokafka.structs import OffsetAndMetadata
@@ -475,7 +497,7 @@ class _Member:
         metadata = f"{self._name}:{self._lives}:{self._commits}"
         offsets = {
             partition: OffsetAndMetadata(records[-1].offset + 1, metadata)
-            for partition, records in found.items()
+            for partition, records in batches.items()
         }
         try:
             await consumer.commit(offsets or None)
@@ -483,7 +505,7 @@ class _Member:
             return  # the group has rebalanced without this member; the records are read again
 
 
-def _assignor(name: str) -> Any:
+def _new_assignor_class(name: str) -> Any:
     """Return a new subclass of an assignor, because the sticky one keeps state in its class."""
     from aiokafka.coordinator.assignors.range import RangePartitionAssignor
     from aiokafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor

@@ -44,7 +44,7 @@ class Heartbeats:
     refused: Callable[[ErrorCode], None] | None = None
     _due: asyncio.Event = field(default_factory=asyncio.Event, init=False)
 
-    def hurry(self) -> None:
+    def send_now(self) -> None:
         """Send the next heartbeat at once."""
         self._due.set()
 
@@ -55,15 +55,15 @@ class Heartbeats:
         while True:
             self._due.clear()
             try:
-                answer = await self.link.ask(self.key, self.shape(sends_all_fields))
-                code = ErrorCode(answer.error_code)
+                response = await self.link.ask(self.key, self.shape(sends_all_fields))
+                code = ErrorCode(response.error_code)
             except (ConnectionLost, KafkaError):
                 code = ErrorCode.COORDINATOR_NOT_AVAILABLE
             if code is ErrorCode.NONE:
                 sends_all_fields = False
                 backoff.reset()
-                self.on_response(answer)
-                await self._until_due(answer.heartbeat_interval.total_seconds())
+                self.on_response(response)
+                await self._wait_until_due(response.heartbeat_interval.total_seconds())
                 continue
             if self.refused is not None:
                 self.refused(code)
@@ -76,7 +76,7 @@ class Heartbeats:
                 await self.link.forget()
             await backoff.wait()
 
-    async def _until_due(self, interval_s: float) -> None:
+    async def _wait_until_due(self, interval_s: float) -> None:
         try:
             async with asyncio.timeout(interval_s):
                 await self._due.wait()

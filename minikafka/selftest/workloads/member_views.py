@@ -34,44 +34,46 @@ class MemberViews:
 
     # --- ownership -------------------------------------------------------------------------
 
-    def take(self, host: str, member_id: str, places: Iterable[TopicPartition]) -> None:
+    def claim_partitions(
+        self, host: str, member_id: str, partitions: Iterable[TopicPartition]
+    ) -> None:
         """Store that a member starts to read partitions. No other member may read them (G5).
 
         A member that was removed while paused may still start to read its old assignment.
         """
-        judged = self._is_member(host, member_id)
-        for place in places:
+        is_member = self._is_member(host, member_id)
+        for partition in partitions:
             self.moves += 1
-            holders = self._owned.setdefault(place, {})
+            holders = self._owned.setdefault(partition, {})
             for other, other_id in holders.items():
-                if other != host and judged and self._is_member(other, other_id):
+                if other != host and is_member and self._is_member(other, other_id):
                     self._simulation.violated(
                         "G5",
                         (
-                            f"group {self._group_id}: {host} ({member_id}) reads {place}, but {other} "
+                            f"group {self._group_id}: {host} ({member_id}) reads {partition}, but {other} "
                             f"({other_id}) still has it"
                         ),
-                        Subject(place, group=self._group_id),
+                        Subject(partition, group=self._group_id),
                     )
             holders[host] = member_id
 
-    def drop(self, host: str, places: Iterable[TopicPartition]) -> None:
+    def release_partitions(self, host: str, partitions: Iterable[TopicPartition]) -> None:
         """Store that a member has stopped reading partitions."""
-        for place in places:
-            self._owned.get(place, {}).pop(host, None)
+        for partition in partitions:
+            self._owned.get(partition, {}).pop(host, None)
 
-    def clear(self, host: str) -> None:
+    def release_all(self, host: str) -> None:
         """Store that a member has stopped reading all partitions."""
-        self.drop(host, tuple(self._owned))
+        self.release_partitions(host, tuple(self._owned))
 
     def _is_member(self, host: str, member_id: str) -> bool:
         """Return True if the member's host is up and the group's committed state lists it."""
         if not self._simulation.host(host).up:
             return False
-        offsets = self._offsets()
+        offsets = self._offsets_model()
         return offsets is not None and offsets.consumers.has_member(self._group_id, member_id)
 
-    def _offsets(self) -> OffsetsModel | None:
+    def _offsets_model(self) -> OffsetsModel | None:
         """Return the model of the group's offsets partition; None after a permitted loss."""
         model = self._simulation.invariants.model
         broker = next(iter(model.brokers.values()))
@@ -80,35 +82,41 @@ class MemberViews:
 
     # --- committed offsets -----------------------------------------------------------------
 
-    def acknowledged(self, place: TopicPartition, offset: int) -> None:
+    def record_commit(self, partition: TopicPartition, offset: int) -> None:
         """Store an offset whose commit was confirmed to a member."""
-        self._acknowledged[place] = offset
+        self._acknowledged[partition] = offset
 
-    def unanswered(self, place: TopicPartition, offset: int) -> None:
+    def record_unconfirmed_commit(self, partition: TopicPartition, offset: int) -> None:
         """Store an unconfirmed commit. It may take effect even after later commits."""
-        self._unanswered.setdefault(place, []).append(offset)
+        self._unanswered.setdefault(partition, []).append(offset)
 
-    def reset(self, place: TopicPartition) -> None:
+    def record_offset_reset(self, partition: TopicPartition) -> None:
         """Store that a member restarts a partition because its position is out of range."""
-        self._acknowledged.pop(place, None)
+        self._acknowledged.pop(partition, None)
 
-    def fetched(self, place: TopicPartition, offset: int) -> None:
+    def check_fetched_offset(self, partition: TopicPartition, offset: int) -> None:
         """Compare the committed offset that a new owner receives with earlier commits (G4)."""
-        known = self._acknowledged.get(place, NO_OFFSET)
-        least = min((known, *self._unanswered.pop(place, ())))
-        self._acknowledged[place] = offset
-        if offset < least and self._offsets() is not None and not self._has_lost(place):
+        known = self._acknowledged.get(partition, NO_OFFSET)
+        least = min((known, *self._unanswered.pop(partition, ())))
+        self._acknowledged[partition] = offset
+        if (
+            offset < least
+            and self._offsets_model() is not None
+            and not self._may_have_lost_records(partition)
+        ):
             self._simulation.violated(
                 "G4",
                 (
-                    f"group {self._group_id}, {place}: offset {known} was committed, but the "
+                    f"group {self._group_id}, {partition}: offset {known} was committed, but the "
                     f"committed offset is now {offset}"
                 ),
-                Subject(place, group=self._group_id),
+                Subject(partition, group=self._group_id),
             )
 
-    def _has_lost(self, place: TopicPartition) -> bool:
+    def _may_have_lost_records(self, partition: TopicPartition) -> bool:
         model = self._simulation.invariants.model
         return any(
-            each.may_have_lost for each in model.partitions.values() if each.name == str(place)
+            state.may_have_lost
+            for state in model.partitions.values()
+            if state.name == str(partition)
         )

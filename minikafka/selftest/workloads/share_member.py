@@ -49,12 +49,12 @@ class _Session:
     """The share session of a member with one leader.
 
     Attributes:
-        places: the partitions that the leader has in the session.
+        partitions: the partitions that the leader has in the session.
         pending: unsent acknowledgements as (offset, acknowledge type), by partition.
     """
 
     leader: int
-    places: tuple[TopicPartition, ...]
+    partitions: tuple[TopicPartition, ...]
     epoch: int = INITIAL_EPOCH
     pending: dict[TopicPartition, list[tuple[int, int]]] = field(default_factory=dict)
 
@@ -69,28 +69,28 @@ class ShareGroupClient(GroupClient):
         self._sessions: dict[int, _Session] = {}
         self._turn = 0
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Read and acknowledge until the member leaves.
 
         Cancellation: the member stops without leaving the group.
         """
         self._groups.simulation.invariants.model.shares.outspoken[self._plan.name] = None
         await self._leaders.refresh_until_known(self._draws)
-        await self._prepare()
-        beating = asyncio.get_running_loop().create_task(self._heartbeats.run())
+        await self._set_offset_reset_config()
+        heartbeat_task = asyncio.get_running_loop().create_task(self._heartbeats.run())
         try:
-            await self._work(beating)
+            await self._poll_loop(heartbeat_task)
         finally:
-            beating.cancel()
-        await wait_cancelled(beating)
+            heartbeat_task.cancel()
+        await wait_cancelled(heartbeat_task)
         await self._leave()
         await self._cluster.close()
         await self._link.forget()
 
-    async def _prepare(self) -> None:
+    async def _set_offset_reset_config(self) -> None:
         """Set the group's `share.auto.offset.reset` to `earliest` before any member reads."""
         backoff = Backoff(self._draws)
-        while not self._is_prepared():
+        while not self._all_brokers_have_config():
             try:
                 await self._leaders.refresh()
                 # Just after all brokers have restarted, the metadata lists no broker.
@@ -107,15 +107,15 @@ class ShareGroupClient(GroupClient):
                     "configs": [config],
                 }
                 shape = {"resources": [resource], "validate_only": False}
-                answer = await self._cluster.request(
+                response = await self._cluster.request(
                     chosen, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape
                 )
-                check(answer.responses[0].error_code)
+                check(response.responses[0].error_code)
             except (ConnectionLost, KafkaError):
                 await self._cluster.close()
             await backoff.wait()
 
-    def _is_prepared(self) -> bool:
+    def _all_brokers_have_config(self) -> bool:
         """Return True if every broker has the group's config. Any may get the first fetch."""
         label = (GROUP_RESOURCE, self._plan.name)
         brokers = self._groups.simulation.invariants.model.brokers.values()
@@ -123,9 +123,9 @@ class ShareGroupClient(GroupClient):
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
+    def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         return {
-            **self._identity(),
+            **self._identity_fields(),
             "subscribed_topic_names": list(self._groups.topics) if sends_all_fields else None,
         }
 
@@ -133,39 +133,39 @@ class ShareGroupClient(GroupClient):
         """End the sessions, then the membership."""
         try:
             for session in tuple(self._sessions.values()):
-                await self._end(session)
-            shape = {**self._shape(False), "member_epoch": LEAVE_EPOCH}
+                await self._close_session(session)
+            shape = {**self._heartbeat_fields(False), "member_epoch": LEAVE_EPOCH}
             await self._link.ask(ApiKey.SHARE_GROUP_HEARTBEAT, shape)
         except (ConnectionLost, KafkaError):
             return
 
     # --- reading ---------------------------------------------------------------------------
 
-    async def _work(self, beating: asyncio.Task[None]) -> None:
+    async def _poll_loop(self, heartbeat_task: asyncio.Task[None]) -> None:
         """Read until the member leaves."""
         backoff = Backoff(self._draws)
-        while not beating.done():
-            if not self._groups.ending and self._draws.random() < _LEAVES:
+        while not heartbeat_task.done():
+            if not self._groups.is_ending and self._draws.random() < _LEAVES:
                 return
             try:
                 if not self._leaders.known:
                     await self._leaders.refresh()
-                await self._read()
+                await self._poll_once()
             except (ConnectionLost, KafkaError):
                 self._leaders.forget()
                 await backoff.wait()
             else:
                 backoff.reset()
 
-    async def _read(self) -> None:
+    async def _poll_once(self) -> None:
         """End sessions with unassigned or moved partitions, then read from the next leader."""
         wanted: dict[int, tuple[TopicPartition, ...]] = {}
-        for place in self._target or ():
-            leader = self._leaders.leader(place)
-            wanted[leader] = (*wanted.get(leader, ()), place)
+        for topic_partition in self._target or ():
+            leader = self._leaders.leader(topic_partition)
+            wanted[leader] = (*wanted.get(leader, ()), topic_partition)
         for session in tuple(self._sessions.values()):
-            if not set(session.places) <= set(wanted.get(session.leader, ())):
-                await self._end(session)
+            if not set(session.partitions) <= set(wanted.get(session.leader, ())):
+                await self._close_session(session)
         if not wanted:
             await asyncio.sleep(_IDLE_S)
             return
@@ -179,15 +179,19 @@ class ShareGroupClient(GroupClient):
             await self._acknowledge(session)
 
     async def _fetch(
-        self, session: _Session, places: tuple[TopicPartition, ...]
+        self, session: _Session, partitions: tuple[TopicPartition, ...]
     ) -> list[tuple[TopicPartition, int]]:
         """Send ShareFetch, and return the partition and offset of each acquired record."""
         first = session.epoch == INITIAL_EPOCH
         if first:
             session.pending.clear()  # a new session cannot acknowledge earlier records
-        new = tuple(place for place in places if first or place not in session.places)
+        new = tuple(
+            topic_partition
+            for topic_partition in partitions
+            if first or topic_partition not in session.partitions
+        )
         shape = {
-            **self._asked(session, new),
+            **self._build_session_fields(session, new),
             "max_wait": _WAIT_MS,
             "min_bytes": 1,
             "max_bytes": 1 << 20,
@@ -195,18 +199,18 @@ class ShareGroupClient(GroupClient):
             "batch_size": _RECORDS,
             "forgotten_topics_data": [],
         }
-        answer = await self._ask(session, ApiKey.SHARE_FETCH, shape)
-        session.places = places
+        response = await self._send_in_session(session, ApiKey.SHARE_FETCH, shape)
+        session.partitions = partitions
         acquired: list[tuple[TopicPartition, int]] = []
-        for topic in answer.responses:
+        for topic in response.responses:
             name = self._leaders.name(topic.topic_id)
-            for each in topic.partitions:
-                if each.error_code != ErrorCode.NONE:
+            for result in topic.partitions:
+                if result.error_code != ErrorCode.NONE:
                     self._leaders.forget()
-                place = TopicPartition(name, each.partition_index)
-                for batch in each.acquired_records:
+                topic_partition = TopicPartition(name, result.partition_index)
+                for batch in result.acquired_records:
                     offsets = range(batch.first_offset, batch.last_offset + 1)
-                    acquired += [(place, offset) for offset in offsets]
+                    acquired += [(topic_partition, offset) for offset in offsets]
         return acquired
 
     async def _process(
@@ -214,31 +218,31 @@ class ShareGroupClient(GroupClient):
     ) -> None:
         """Sometimes wait or renew the locks, then choose an acknowledgement for each record."""
         self._groups.simulation.operations += 1
-        if not self._groups.ending and self._draws.random() < _DAWDLES:
+        if not self._groups.is_ending and self._draws.random() < _DAWDLES:
             await asyncio.sleep(self._draws.uniform(0, _DAWDLE_S))
-        if not self._groups.ending and self._draws.random() < _RENEWS:
-            await self._renew(acquired, session)
-        for place, offset in acquired:
-            kind = self._verdict()
+        if not self._groups.is_ending and self._draws.random() < _RENEWS:
+            await self._renew_locks(acquired, session)
+        for topic_partition, offset in acquired:
+            kind = self._draw_acknowledge_type()
             if kind is not None:
-                session.pending.setdefault(place, []).append((offset, kind))
+                session.pending.setdefault(topic_partition, []).append((offset, kind))
 
-    async def _renew(
+    async def _renew_locks(
         self, acquired: list[tuple[TopicPartition, int]], session: _Session
     ) -> None:
         """Hold records for longer than a lock lasts (KIP-1222)."""
         for _ in range(self._draws.randint(1, _RENEWALS_MAX)):
             pending = session.pending
             session.pending = {}
-            for place, offset in acquired:
-                session.pending.setdefault(place, []).append((offset, RENEW))
-            shape = {**self._asked(session, ()), "is_renew_ack": True}
+            for topic_partition, offset in acquired:
+                session.pending.setdefault(topic_partition, []).append((offset, RENEW))
+            shape = {**self._build_session_fields(session, ()), "is_renew_ack": True}
             session.pending = pending
-            await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, shape)
+            await self._send_in_session(session, ApiKey.SHARE_ACKNOWLEDGE, shape)
             await asyncio.sleep(_RENEWAL_S)
 
-    def _verdict(self) -> int | None:
-        if self._groups.ending:
+    def _draw_acknowledge_type(self) -> int | None:
+        if self._groups.is_ending:
             return _ACCEPT
         drawn = self._draws.random()
         if drawn < 0.8:
@@ -250,9 +254,11 @@ class ShareGroupClient(GroupClient):
     async def _acknowledge(self, session: _Session) -> None:
         if session.epoch == INITIAL_EPOCH:
             return
-        await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, self._asked(session, ()))
+        await self._send_in_session(
+            session, ApiKey.SHARE_ACKNOWLEDGE, self._build_session_fields(session, ())
+        )
 
-    async def _end(self, session: _Session) -> None:
+    async def _close_session(self, session: _Session) -> None:
         """End a session. Send its pending acknowledgements, or drop them at random."""
         if session.epoch == INITIAL_EPOCH:
             self._sessions.pop(session.leader, None)
@@ -261,11 +267,13 @@ class ShareGroupClient(GroupClient):
             session.pending.clear()
         session.epoch = FINAL_EPOCH
         try:
-            await self._ask(session, ApiKey.SHARE_ACKNOWLEDGE, self._asked(session, ()))
+            await self._send_in_session(
+                session, ApiKey.SHARE_ACKNOWLEDGE, self._build_session_fields(session, ())
+            )
         finally:
             self._sessions.pop(session.leader, None)
 
-    def _asked(
+    def _build_session_fields(
         self, session: _Session, new: tuple[TopicPartition, ...]
     ) -> Mapping[str, object]:
         """Return the fields that ShareFetch and ShareAcknowledge have in common.
@@ -275,18 +283,20 @@ class ShareGroupClient(GroupClient):
         pending = session.pending
         session.pending = {}
         topics: dict[uuid.UUID, list[Mapping[str, object]]] = {}
-        for place in dict.fromkeys((*new, *pending)):
-            topic_id = self._leaders.topic_id(place.topic)
-            found = sorted(pending.get(place, ()))
-            key = ShareKey(self._plan.name, topic_id, place.partition)
+        for topic_partition in dict.fromkeys((*new, *pending)):
+            topic_id = self._leaders.topic_id(topic_partition.topic)
+            acknowledgements = sorted(pending.get(topic_partition, ()))
+            key = ShareKey(self._plan.name, topic_id, topic_partition.partition)
             shares = self._groups.simulation.invariants.model.shares
-            shares.release_leases(key, (offset for offset, kind in found if kind != RENEW))
+            shares.release_leases(
+                key, (offset for offset, kind in acknowledgements if kind != RENEW)
+            )
             batches = [
                 {"first_offset": offset, "last_offset": offset, "acknowledge_types": [kind]}
-                for offset, kind in found
+                for offset, kind in acknowledgements
             ]
             partition = {
-                "partition_index": place.partition,
+                "partition_index": topic_partition.partition,
                 "acknowledgement_batches": batches,
             }
             topics.setdefault(topic_id, []).append(partition)
@@ -294,10 +304,14 @@ class ShareGroupClient(GroupClient):
             "group_id": self._plan.name,
             "member_id": self._member_id,
             "share_session_epoch": session.epoch,
-            "topics": [{"topic_id": each, "partitions": topics[each]} for each in topics],
+            "topics": [
+                {"topic_id": topic_id, "partitions": topics[topic_id]} for topic_id in topics
+            ],
         }
 
-    async def _ask(self, session: _Session, key: ApiKey, shape: Mapping[str, object]) -> Any:
+    async def _send_in_session(
+        self, session: _Session, key: ApiKey, shape: Mapping[str, object]
+    ) -> Any:
         """Send a request and return the response. After an error the session starts again.
 
         Raises:
@@ -306,7 +320,7 @@ class ShareGroupClient(GroupClient):
         """
         epoch = session.epoch
         session.epoch = INITIAL_EPOCH
-        answer = await self._cluster.request(session.leader, key, shape)
-        check(answer.error_code)
+        response = await self._cluster.request(session.leader, key, shape)
+        check(response.error_code)
         session.epoch = epoch + 1 if epoch >= 0 else epoch
-        return answer
+        return response

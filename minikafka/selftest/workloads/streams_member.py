@@ -27,8 +27,10 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.consumer_member import ConsumerProtocolClient
 from minikafka.sim.engine.sim_errors import SimError
 
-_READING, _COUNTING = "0", "1"
-"""The subtopologies: before and after the repartition topic."""
+_READING = "0"
+"""The subtopology that writes to the repartition topic."""
+_COUNTING = "1"
+"""The subtopology that reads the repartition topic."""
 _WORDS = 4
 """Number of partitions of the repartition topic."""
 _KINDS = ("active", "standby", "warmup")
@@ -83,32 +85,32 @@ class StreamsGroupClient(ConsumerProtocolClient):
         self._tasks = TargetTasks()
         self._differs = 0
 
-    def _read_topics(self) -> list[str]:
+    def _subscribed_topics(self) -> list[str]:
         return [*self._groups.topics, self._repartition_topic]
 
-    async def _prepare(self) -> None:
+    async def _prepare_to_join(self) -> None:
         """Do not wait: the coordinator creates the internal topics on the first heartbeat."""
 
     # --- heartbeats ------------------------------------------------------------------------
 
-    def _shape(self, sends_all_fields: bool) -> dict[str, object]:
+    def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         shape: dict[str, object] = {
-            **self._identity(),
+            **self._identity_fields(),
             "endpoint_information_epoch": self._endpoint_epoch,
             "instance_id": self._name if self._plan.static else None,
             "rebalance_timeout": -1,
             **_UNCHANGED,
         }
         if self._epoch == JOIN_EPOCH:
-            shape |= self._application()
+            shape |= self._join_fields()
         elif self._draws.random() < _REPORTS:
-            shape |= self._offsets()
+            shape |= self._task_offset_fields()
         if sends_all_fields or self._sends_owned or self._epoch == JOIN_EPOCH:
-            shape |= _shown(self._tasks)
+            shape |= _encode_tasks(self._tasks)
         self._sends_owned = False
         return shape
 
-    def _application(self) -> Shape:
+    def _join_fields(self) -> Shape:
         """Return the fields that only the first heartbeat contains."""
         process = int(self._name.rpartition("-")[2]) // _THREADS
         nothing: Shape = {
@@ -129,8 +131,10 @@ class StreamsGroupClient(ConsumerProtocolClient):
             {
                 **nothing,
                 "subtopology_id": _COUNTING,
-                "state_changelog_topics": [_internal(self._changelog_topic)],
-                "repartition_source_topics": [_internal(self._repartition_topic, _WORDS)],
+                "state_changelog_topics": [_internal_topic_fields(self._changelog_topic)],
+                "repartition_source_topics": [
+                    _internal_topic_fields(self._repartition_topic, _WORDS)
+                ],
             },
         ]
         return {
@@ -141,30 +145,30 @@ class StreamsGroupClient(ConsumerProtocolClient):
             "client_tags": [],
         }
 
-    def _offsets(self) -> Shape:
+    def _task_offset_fields(self) -> Shape:
         """Return random offsets that report how much state the member has for its tasks."""
         tasks = sorted(
             task
             for task in self._tasks.active | self._tasks.standby
             if task.subtopology_id == _COUNTING
         )
-        found = [
+        task_offsets = [
             {**task._asdict(), "offset": self._draws.randrange(_STATE_MAX)} for task in tasks
         ]
         return {
-            "task_offsets": found,
-            "task_end_offsets": [{**each, "offset": _STATE_MAX} for each in found],
+            "task_offsets": task_offsets,
+            "task_end_offsets": [{**entry, "offset": _STATE_MAX} for entry in task_offsets],
         }
 
-    def _on_response(self, answer: Any) -> None:
-        self._epoch = answer.member_epoch
-        self._endpoint_epoch = answer.endpoint_information_epoch
-        if answer.active_tasks is not None:
+    def _on_response(self, response: Any) -> None:
+        self._epoch = response.member_epoch
+        self._endpoint_epoch = response.endpoint_information_epoch
+        if response.active_tasks is not None:
             self._goal = TargetTasks(
-                *(_tasks(getattr(answer, f"{kind}_tasks")) for kind in _KINDS)
+                *(_decode_tasks(getattr(response, f"{kind}_tasks")) for kind in _KINDS)
             )
 
-    def _refused(self, code: ErrorCode) -> None:
+    def _on_heartbeat_error(self, code: ErrorCode) -> None:
         """Fall back to the application's previous release if the group rejects this one.
 
         Raises:
@@ -178,8 +182,8 @@ class StreamsGroupClient(ConsumerProtocolClient):
         elif not self._groups.simulation.invariants.model.may_have_lost_group(self._plan.name):
             raise SimError(f"{self._name} receives the error {code.name}, which is fatal")
 
-    def _give_up_all(self) -> None:
-        super()._give_up_all()
+    def _reset_membership(self) -> None:
+        super()._reset_membership()
         self._goal = None
         self._tasks = TargetTasks()
         self._differs = 0
@@ -197,32 +201,34 @@ class StreamsGroupClient(ConsumerProtocolClient):
             return
         self._sends_owned = False
         try:
-            await self._link.ask(self._HEARTBEAT, {**self._shape(False), "member_epoch": epoch})
+            await self._link.ask(
+                self._HEARTBEAT, {**self._heartbeat_fields(False), "member_epoch": epoch}
+            )
         except (ConnectionLost, KafkaError):
             return
 
-    async def _read(self) -> None:
+    async def _poll_once(self) -> None:
         """Read records; sometimes compare the tasks with the description of the group."""
         if self._draws.random() < _DESCRIBES:
-            await self._compare()
-        await super()._read()
+            await self._rejoin_if_tasks_differ()
+        await super()._poll_once()
 
-    async def _compare(self) -> None:
+    async def _rejoin_if_tasks_differ(self) -> None:
         """Join again if the coordinator has assigned other tasks for a while.
 
         As in Kafka, the coordinator does not repeat an assignment whose response was lost.
         """
         shape = {"group_ids": [self._plan.name], "include_authorized_operations": False}
-        answer = await self._link.ask(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
+        response = await self._link.ask(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
         assigned = [
-            _tasks(each.assignment.active_tasks)
-            for each in answer.groups[0].members
-            if each.member_id == self._member_id and each.member_epoch == self._epoch
+            _decode_tasks(member.assignment.active_tasks)
+            for member in response.groups[0].members
+            if member.member_id == self._member_id and member.member_epoch == self._epoch
         ]
         self._differs = self._differs + 1 if assigned not in ([], [self._tasks.active]) else 0
         if self._differs >= _DIFFERS_MAX:
-            self._give_up_all()
-            self._heartbeats.hurry()
+            self._reset_membership()
+            self._heartbeats.send_now()
 
     # --- tasks -----------------------------------------------------------------------------
 
@@ -232,14 +238,14 @@ class StreamsGroupClient(ConsumerProtocolClient):
         lives = self._lives
         if goal is None or goal == self._tasks:
             return
-        self._target = self._places(goal.active)
+        self._target = self._source_partitions(goal.active)
         await super()._reconcile()
         if lives == self._lives:
             self._tasks = goal
             self._sends_owned = True
-            self._heartbeats.hurry()
+            self._heartbeats.send_now()
 
-    def _places(self, tasks: Iterable[TaskId]) -> tuple[TopicPartition, ...]:
+    def _source_partitions(self, tasks: Iterable[TaskId]) -> tuple[TopicPartition, ...]:
         """Return the partitions that active tasks read."""
         sources = {_READING: self._groups.topics, _COUNTING: [self._repartition_topic]}
         return tuple(
@@ -250,7 +256,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         )
 
 
-def _internal(name: str, partitions: int = 0) -> Shape:
+def _internal_topic_fields(name: str, partitions: int = 0) -> Shape:
     return {
         "name": name,
         "partitions": partitions,
@@ -259,13 +265,15 @@ def _internal(name: str, partitions: int = 0) -> Shape:
     }
 
 
-def _tasks(shapes: Iterable[Any]) -> frozenset[TaskId]:
+def _decode_tasks(shapes: Iterable[Any]) -> frozenset[TaskId]:
     return frozenset(
-        TaskId(each.subtopology_id, number) for each in shapes for number in each.partitions
+        TaskId(subtopology.subtopology_id, number)
+        for subtopology in shapes
+        for number in subtopology.partitions
     )
 
 
-def _shown(tasks: TargetTasks) -> Shape:
+def _encode_tasks(tasks: TargetTasks) -> Shape:
     return {
         f"{kind}_tasks": [
             {"subtopology_id": subtopology_id, "partitions": list(numbers)}

@@ -46,52 +46,56 @@ class TransactionLedger:
         self.attempts: dict[bytes, Attempt] = {}
         self._seen: dict[tuple[TopicPartition, Offset], bytes] = {}
 
-    def send(self, attempt: Attempt, value: bytes, place: TopicPartition) -> None:
+    def record_send(self, attempt: Attempt, value: bytes, partition: TopicPartition) -> None:
         """Store a record before it is sent."""
-        attempt.sent[value] = place
+        attempt.sent[value] = partition
         self.attempts[value] = attempt
 
-    def read(
-        self, place: TopicPartition, records: Iterable[tuple[Offset, bytes]]
+    def check_read(
+        self, partition: TopicPartition, records: Iterable[tuple[Offset, bytes]]
     ) -> str | None:
         """Store records that a read_committed consumer got; return a problem, or None."""
         for offset, value in records:
             attempt = self.attempts.get(value)
             if attempt is None:
-                return Problem(f"{place}, {offset}: {value!r} was never sent", place, offset)
+                return Problem(
+                    f"{partition}, {offset}: {value!r} was never sent", partition, offset
+                )
             if not attempt.asked:
                 text = f"{value!r} was read, but {attempt.name} did not commit"
-                return Problem(f"{place}, {offset}: {text}", place, offset)
-            known = self._seen.setdefault((place, offset), value)
+                return Problem(f"{partition}, {offset}: {text}", partition, offset)
+            known = self._seen.setdefault((partition, offset), value)
             if known != value:
                 text = f"{value!r} was read after {known!r} at the same offset"
-                return Problem(f"{place}, {offset}: {text}", place, offset)
+                return Problem(f"{partition}, {offset}: {text}", partition, offset)
         return None
 
-    def wrong(self, logs: Iterable[PartitionLog]) -> str | None:
+    def check_final_logs(self, logs: Iterable[PartitionLog]) -> str | None:
         """Check the records committed at the end, in all logs; return a problem, or None."""
-        found: dict[bytes, list[tuple[TopicPartition, Offset]]] = {}
+        committed: dict[bytes, list[tuple[TopicPartition, Offset]]] = {}
         for log in logs:
             for offset, value in committed_values(log):
-                found.setdefault(value, []).append((log.partition, offset))
-        for value, places in found.items():
+                committed.setdefault(value, []).append((log.partition, offset))
+        for value, positions in committed.items():
             attempt = self.attempts.get(value)
-            if attempt is None or len(places) > 1 or places[0][0] != attempt.sent[value]:
-                text = f"{value!r} is committed at several places: {places}"
-                return Problem(text, *places[-1])
+            if attempt is None or len(positions) > 1 or positions[0][0] != attempt.sent[value]:
+                text = f"{value!r} is committed at several places: {positions}"
+                return Problem(text, *positions[-1])
             if not attempt.asked:
                 text = f"{value!r} is committed, but {attempt.name} was not"
-                return Problem(text, *places[0])
-        for attempt in {each.name: each for each in self.attempts.values()}.values():
-            there = [value for value in attempt.sent if value in found]
-            missing = [value for value in attempt.sent if value not in found]
-            if missing and (there or attempt.confirmed):
-                said = "is committed" if attempt.confirmed else "is incomplete"
-                return f"{attempt.name} {said}, but {there} are there and {missing} are missing"
-        for (place, offset), value in self._seen.items():
-            if (place, offset) not in found.get(value, ()):
-                text = f"{place}, {offset}: {value!r} was read and is no longer there"
-                return Problem(text, place, offset)
+                return Problem(text, *positions[0])
+        for attempt in {attempt.name: attempt for attempt in self.attempts.values()}.values():
+            present = [value for value in attempt.sent if value in committed]
+            missing = [value for value in attempt.sent if value not in committed]
+            if missing and (present or attempt.confirmed):
+                state = "is committed" if attempt.confirmed else "is incomplete"
+                return (
+                    f"{attempt.name} {state}, but {present} are there and {missing} are missing"
+                )
+        for (partition, offset), value in self._seen.items():
+            if (partition, offset) not in committed.get(value, ()):
+                text = f"{partition}, {offset}: {value!r} was read and is no longer there"
+                return Problem(text, partition, offset)
         return None
 
 
@@ -105,14 +109,14 @@ def committed_values(log: PartitionLog) -> Iterator[tuple[Offset, bytes]]:
             marker = decode_marker(batch)
             ended = pending.pop(batch.producer_id, [])
             if marker is not None and marker.committed:
-                for each in ended:
-                    yield from _values(each)
+                for data_batch in ended:
+                    yield from _offsets_and_values(data_batch)
         elif batch.is_transactional:
             pending.setdefault(batch.producer_id, []).append(batch)
         else:
-            yield from _values(batch)
+            yield from _offsets_and_values(batch)
 
 
-def _values(batch: Batch) -> Iterator[tuple[Offset, bytes]]:
+def _offsets_and_values(batch: Batch) -> Iterator[tuple[Offset, bytes]]:
     for record in decode_records(batch):
         yield record.offset, bytes(record.value or b"")

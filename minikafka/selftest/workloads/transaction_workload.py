@@ -30,7 +30,7 @@ from minikafka.selftest.profiles import APPLIED, LEDGER, TransactionPlan
 from minikafka.selftest.workloads.client_workload import (
     close_consumer,
     close_or_restart,
-    errors_end_run,
+    fail_run_on_error,
 )
 from minikafka.selftest.workloads.transaction_ledger import (
     Attempt,
@@ -90,7 +90,7 @@ class TransactionWorkload:
     # --- interface for applications ----------------------------------------------------------
 
     @property
-    def ending(self) -> bool:
+    def is_ending(self) -> bool:
         """True if writers start no new transaction."""
         return self.simulation.now >= self._end_s
 
@@ -101,12 +101,12 @@ class TransactionWorkload:
         return self._plan
 
     @property
-    def outputs(self) -> list[TopicPartition]:
+    def output_partitions(self) -> list[TopicPartition]:
         """The partitions that transactions write to."""
         count = self.plan.partitions
         return [TopicPartition(topic, p) for topic in (LEDGER, APPLIED) for p in range(count)]
 
-    def inputs_of(self, number: int) -> list[TopicPartition]:
+    def input_partitions_of(self, number: int) -> list[TopicPartition]:
         """Return the partitions that one applier reads. No other applier reads them."""
         return self._inputs[number :: max(1, self.plan.appliers)]
 
@@ -117,18 +117,18 @@ class TransactionWorkload:
         if self._plan is None:
             return
         for number in range(self._plan.writers):
-            self._begin(Writer(self, f"{APPLICATION_HOST}w{number}"))
+            self._start_application(Writer(self, f"{APPLICATION_HOST}w{number}"))
         for number in range(self._plan.own_writers):
-            self._begin(OwnWriter(self, f"{APPLICATION_HOST}o{number}"))
+            self._start_application(OwnWriter(self, f"{APPLICATION_HOST}o{number}"))
         for number in range(self._plan.appliers):
-            self._begin(Applier(self, f"{APPLICATION_HOST}a{number}", number))
+            self._start_application(Applier(self, f"{APPLICATION_HOST}a{number}", number))
         host = self.simulation.host("read-committed")
-        self._reader = host.spawn(self._read(), name="read-committed")
+        self._reader = host.spawn(self._read_committed(), name="read-committed")
 
-    def _begin(self, application: _Application) -> None:
+    def _start_application(self, application: _Application) -> None:
         self._hosts.append(application.name)
         host = self.simulation.host(application.name)
-        self._tasks.append(host.start(application.live))
+        self._tasks.append(host.start(application.run))
 
     async def stop(self) -> None:
         """Stop every application."""
@@ -138,7 +138,7 @@ class TransactionWorkload:
             host.crash()
         await cancel_and_wait(self._reader)
 
-    async def settled(self, timeout: float) -> None:
+    async def wait_until_converged(self, timeout: float) -> None:
         """Wait until all transactions have ended and the appliers have processed all records.
 
         Raises:
@@ -147,7 +147,7 @@ class TransactionWorkload:
         if self._plan is None:
             return
         deadline = self.simulation.now + timeout
-        while (missing := self.unmet()) is not None:
+        while (missing := self.convergence_problem()) is not None:
             if self.simulation.now >= deadline:
                 stuck = (
                     self.simulation.invariants.model.transactions.first_unfinished_transaction()
@@ -157,7 +157,7 @@ class TransactionWorkload:
                 self.simulation.violated("L6", text, Subject(transactional_id=name))
             await self.simulation.sleep(_RECHECK_S)
 
-    def unmet(self) -> str | None:
+    def convergence_problem(self) -> str | None:
         """Return the first reason why the transactions have not converged, or None."""
         model = self.simulation.invariants.model
         if model.transactions.may_have_lost:
@@ -165,29 +165,29 @@ class TransactionWorkload:
         undecided = model.transactions.first_unfinished_transaction()
         if undecided is not None:
             return undecided
-        for place in self.outputs:
-            partition = model.leader_replica(place)
+        for topic_partition in self.output_partitions:
+            partition = model.leader_replica(topic_partition)
             if partition is None:
-                return f"{place} has no leader"
+                return f"{topic_partition} has no leader"
             log = partition.log
             if model.partition(log).may_have_lost:
                 continue  # a marker may be lost, and no coordinator writes it again
             if log.last_stable_offset < log.high_watermark:
-                return f"the last stable offset of {place} is {log.last_stable_offset}: {scan_transactions(log)}"
-        return None if self.may_have_lost else self._lag()
+                return f"the last stable offset of {topic_partition} is {log.last_stable_offset}: {scan_transactions(log)}"
+        return None if self.may_have_lost else self._describe_lag()
 
-    def _lag(self) -> str | None:
+    def _describe_lag(self) -> str | None:
         if not self.plan.appliers:
             return None
-        applied = self._applied()
-        for place in self._inputs:
-            partition = self.simulation.invariants.model.leader_replica(place)
+        applied = self._applied_offsets()
+        for topic_partition in self._inputs:
+            partition = self.simulation.invariants.model.leader_replica(topic_partition)
             if partition is None:
-                return f"{place} has no leader"
-            there = [offset for offset, _ in committed_values(partition.log)]
-            found = applied.get(place, [])
-            if len(found) < len(there):
-                return f"{place}: {len(found)} of {len(there)} records are processed"
+                return f"{topic_partition} has no leader"
+            stored = [offset for offset, _ in committed_values(partition.log)]
+            processed = applied.get(topic_partition, [])
+            if len(processed) < len(stored):
+                return f"{topic_partition}: {len(processed)} of {len(stored)} records are processed"
         return None
 
     # --- checks ------------------------------------------------------------------------------
@@ -195,83 +195,98 @@ class TransactionWorkload:
     @property
     def may_have_lost(self) -> bool:
         """True if a partition that these applications use may have had a permitted loss."""
-        used = [*(place.topic for place in self._inputs), LEDGER, APPLIED, *_COORDINATORS]
+        used = [
+            *(topic_partition.topic for topic_partition in self._inputs),
+            LEDGER,
+            APPLIED,
+            *_COORDINATORS,
+        ]
         return any(
             partition.may_have_lost and partition.name.rpartition("-")[0] in used
             for partition in self.simulation.invariants.model.partitions.values()
         )
 
-    def wrong(self) -> tuple[str, str] | None:
+    def find_violation(self) -> tuple[str, str] | None:
         """Return the rule that the transactions violate at the end, with a text, or None."""
         if self._plan is None or self.may_have_lost:
             return None
-        text = self.ledger.wrong(self._logs())
+        text = self.ledger.check_final_logs(self._output_logs())
         if text is not None:
             return "atomicity", text
-        applied = self._applied()
-        for place in self._inputs if self._plan.appliers else ():
-            partition = self.simulation.invariants.model.leader_replica(place)
+        applied = self._applied_offsets()
+        for topic_partition in self._inputs if self._plan.appliers else ():
+            partition = self.simulation.invariants.model.leader_replica(topic_partition)
             assert partition is not None
-            there = [offset for offset, _ in committed_values(partition.log)]
-            found = applied.get(place, [])
-            if found != there:
-                return "exactly-once", f"{place} has {there}, but {found} were processed"
+            stored = [offset for offset, _ in committed_values(partition.log)]
+            processed = applied.get(topic_partition, [])
+            if processed != stored:
+                return (
+                    "exactly-once",
+                    f"{topic_partition} has {stored}, but {processed} were processed",
+                )
         return None
 
-    def _applied(self) -> dict[TopicPartition, list[int]]:
+    def _applied_offsets(self) -> dict[TopicPartition, list[int]]:
         """Return the applied offsets of each input partition, in the order of the output."""
-        found: dict[TopicPartition, list[int]] = {}
-        for log in self._logs():
+        offsets: dict[TopicPartition, list[int]] = {}
+        for log in self._output_logs():
             if log.partition.topic == APPLIED:
                 for _, value in committed_values(log):
                     topic, index, offset = value.decode().split("|")[1:]
-                    found.setdefault(TopicPartition(topic, int(index)), []).append(int(offset))
-        return found
+                    offsets.setdefault(TopicPartition(topic, int(index)), []).append(
+                        int(offset)
+                    )
+        return offsets
 
-    def _logs(self) -> Iterator[PartitionLog]:
-        for place in self.outputs:
-            partition = self.simulation.invariants.model.leader_replica(place)
+    def _output_logs(self) -> Iterator[PartitionLog]:
+        for topic_partition in self.output_partitions:
+            partition = self.simulation.invariants.model.leader_replica(topic_partition)
             if partition is not None:
                 yield partition.log
 
     # --- the reader --------------------------------------------------------------------------
 
-    async def _read(self) -> None:
+    async def _read_committed(self) -> None:
         """Read committed records until cancelled. Start again at offset 0 after an error."""
-        from aiokafka import TopicPartition as Place
+        from aiokafka import TopicPartition as ClientPartition
         from aiokafka.errors import KafkaError as ClientError
         from aiokafka.errors import OffsetOutOfRangeError
 
         while True:
-            consumer = _committed_consumer(self.simulation, "read-committed")
+            consumer = _create_read_committed_consumer(self.simulation, "read-committed")
             try:
                 await consumer.start()
-                places = [Place(*place) for place in self.outputs]
-                consumer.assign(places)
-                for place in places:
-                    consumer.seek(place, 0)
+                partitions = [
+                    ClientPartition(*topic_partition)
+                    for topic_partition in self.output_partitions
+                ]
+                consumer.assign(partitions)
+                for topic_partition in partitions:
+                    consumer.seek(topic_partition, 0)
                 while not consumer._fetcher.error_future.done():
                     try:
-                        found = await consumer.getmany(timeout_ms=1_000, max_records=200)
+                        batches = await consumer.getmany(timeout_ms=1_000, max_records=200)
                     except OffsetOutOfRangeError as error:
-                        for place in error.args[0]:
-                            consumer.seek(place, 0)
+                        for topic_partition in error.args[0]:
+                            consumer.seek(topic_partition, 0)
                         continue
-                    self._look_at(found)
+                    self._check_polled_records(batches)
             except (ClientError, OSError, KeyError):
                 await asyncio.sleep(1.0)
             await close_consumer(consumer)
 
-    def _look_at(self, found: Mapping[Any, Any]) -> None:
-        for place, records in found.items():
+    def _check_polled_records(self, batches: Mapping[Any, Any]) -> None:
+        for topic_partition, records in batches.items():
             self.simulation.operations += 1
             pairs = [(record.offset, bytes(record.value)) for record in records]
-            wrong = self.ledger.read(TopicPartition(*place), pairs)
+            wrong = self.ledger.check_read(TopicPartition(*topic_partition), pairs)
             if wrong is not None and not self.may_have_lost:
                 self.simulation.violated("read-committed", wrong)
 
 
-def _committed_consumer(simulation: Simulation, name: str, group: str | None = None) -> Any:
+def _create_read_committed_consumer(
+    simulation: Simulation, name: str, group: str | None = None
+) -> Any:
     """Return a read_committed consumer that neither commits nor resets its positions."""
     from aiokafka import AIOKafkaConsumer
 
@@ -304,29 +319,29 @@ class _Application:
         self._offset = 0
         self._last: Shape | None = None
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Write transactions until cancelled. An unexpected error ends the run."""
-        with errors_end_run(self._work.simulation, self.name):
+        with fail_run_on_error(self._work.simulation, self.name):
             while True:
                 self._lives += 1
                 seed = self._work.simulation.seed
                 draws = Random(f"{seed}:{self.name}:{self._lives}")  # noqa: S311 - reproducible
-                await self._live_once(draws)
+                await self._run_until_error(draws)
                 await asyncio.sleep(draws.uniform(_RETRY_S, 2 * _RETRY_S))
 
-    async def _live_once(self, draws: Random) -> None:
+    async def _run_until_error(self, draws: Random) -> None:
         from aiokafka.errors import KafkaError as ClientError
 
-        producer = self._producer(draws)
+        producer = self._create_producer(draws)
         try:
             await producer.start()
-            await self._write(producer, draws)
+            await self._write_transactions(producer, draws)
         except (ClientError, OSError, KeyError, AssertionError) as error:
             # aiokafka 0.14 raises AssertionError if a producer is fenced while it sends.
             self._work.simulation.note(f"{self.name} begins anew: {error!r}")
         await close_or_restart(self._work.simulation, self.name, producer, AssertionError)
 
-    def _producer(self, draws: Random) -> Any:
+    def _create_producer(self, draws: Random) -> Any:
         from aiokafka import AIOKafkaProducer
 
         return AIOKafkaProducer(
@@ -339,10 +354,10 @@ class _Application:
             retry_backoff_ms=draws.choice((100, 500)),
         )
 
-    async def _write(self, producer: Any, draws: Random) -> None:
+    async def _write_transactions(self, producer: Any, draws: Random) -> None:
         raise NotImplementedError
 
-    def _attempt(self) -> Attempt:
+    def _new_attempt(self) -> Attempt:
         self._count += 1
         return Attempt(f"{self.name}:{self._count}")
 
@@ -350,12 +365,12 @@ class _Application:
         """Send records as (topic, partition, value) and wait for all; raises KafkaError."""
         futures = []
         for topic, index, value in records:
-            self._work.ledger.send(attempt, value, TopicPartition(topic, index))
+            self._work.ledger.record_send(attempt, value, TopicPartition(topic, index))
             futures.append(await producer.send(topic, value, partition=index))
         for future in futures:
             await future
 
-    async def _end(self, producer: Any, attempt: Attempt, *, commits: bool) -> None:
+    async def _end_transaction(self, producer: Any, attempt: Attempt, *, commits: bool) -> None:
         """Commit or abort; raises KafkaError."""
         if commits:
             attempt.asked = True
@@ -366,7 +381,7 @@ class _Application:
         self._work.simulation.operations += 1
 
 
-def _values(attempt: Attempt, part: int, draws: Random) -> list[bytes]:
+def _draw_values(attempt: Attempt, part: int, draws: Random) -> list[bytes]:
     count = draws.choice((1, 1, 2, 5))
     return [f"{attempt.name}:{part}:{number}".encode() for number in range(count)]
 
@@ -374,22 +389,22 @@ def _values(attempt: Attempt, part: int, draws: Random) -> list[bytes]:
 class Writer(_Application):
     """An application that writes a few records to some partitions, and commits or aborts."""
 
-    async def _write(self, producer: Any, draws: Random) -> None:
+    async def _write_transactions(self, producer: Any, draws: Random) -> None:
         while True:
             await asyncio.sleep(draws.expovariate(1 / self._work.plan.gap_s))
-            if self._work.ending:
+            if self._work.is_ending:
                 continue
-            attempt = self._attempt()
+            attempt = self._new_attempt()
             await producer.begin_transaction()
             for part in range(draws.choice((1, 1, 2, 3))):
                 records = [
                     (LEDGER, draws.randrange(self._work.plan.partitions), value)
-                    for value in _values(attempt, part, draws)
+                    for value in _draw_values(attempt, part, draws)
                 ]
                 await self._send(producer, attempt, records)
                 dawdles = draws.random() < _DAWDLES
                 await asyncio.sleep(draws.uniform(2, 9) if dawdles else draws.uniform(0, 0.2))
-            await self._end(producer, attempt, commits=draws.random() >= _ABORTS)
+            await self._end_transaction(producer, attempt, commits=draws.random() >= _ABORTS)
 
 
 class Applier(_Application):
@@ -397,17 +412,19 @@ class Applier(_Application):
 
     def __init__(self, work: TransactionWorkload, name: str, number: int) -> None:
         super().__init__(work, name)
-        self._inputs = work.inputs_of(number)
+        self._inputs = work.input_partitions_of(number)
 
-    async def _write(self, producer: Any, draws: Random) -> None:
-        consumer = _committed_consumer(self._work.simulation, self.name, APPLIER_GROUP)
+    async def _write_transactions(self, producer: Any, draws: Random) -> None:
+        consumer = _create_read_committed_consumer(
+            self._work.simulation, self.name, APPLIER_GROUP
+        )
         try:
             await consumer.start()
             await self._seek_to_committed(consumer, draws)
             while not consumer._fetcher.error_future.done():
-                found = await consumer.getmany(timeout_ms=1_500, max_records=_AT_ONCE)
-                if found:
-                    await self._apply(producer, found)
+                batches = await consumer.getmany(timeout_ms=1_500, max_records=_AT_ONCE)
+                if batches:
+                    await self._process_in_transaction(producer, batches)
         finally:
             await close_or_restart(self._work.simulation, self.name, consumer, AssertionError)
 
@@ -417,7 +434,7 @@ class Applier(_Application):
         aiokafka 0.14 mistakes a refused OffsetFetch for a group without committed offsets, so
         this method fetches the offsets itself.
         """
-        from aiokafka import TopicPartition as Place
+        from aiokafka import TopicPartition as ClientPartition
 
         bootstrap = self._work.simulation.bootstrap_servers
         known = await committed_offsets(
@@ -426,28 +443,32 @@ class Applier(_Application):
             self._inputs,
             draws,
         )
-        consumer.assign([Place(*place) for place in self._inputs])
-        for place in self._inputs:
-            consumer.seek(Place(*place), known.get(place, 0))
+        consumer.assign([ClientPartition(*topic_partition) for topic_partition in self._inputs])
+        for topic_partition in self._inputs:
+            consumer.seek(ClientPartition(*topic_partition), known.get(topic_partition, 0))
 
-    async def _apply(self, producer: Any, found: dict[Any, list[Any]]) -> None:
+    async def _process_in_transaction(
+        self, producer: Any, batches: dict[Any, list[Any]]
+    ) -> None:
         """Write the results of these records and commit their offsets, in one transaction."""
-        attempt = self._attempt()
+        attempt = self._new_attempt()
         count = self._work.plan.partitions
         await producer.begin_transaction()
         records = [
             (
                 APPLIED,
-                place.partition % count,
-                f"{attempt.name}|{place.topic}|{place.partition}|{record.offset}".encode(),
+                topic_partition.partition % count,
+                f"{attempt.name}|{topic_partition.topic}|{topic_partition.partition}|{record.offset}".encode(),
             )
-            for place, read in found.items()
+            for topic_partition, read in batches.items()
             for record in read
         ]
         await self._send(producer, attempt, records)
-        offsets = {place: read[-1].offset + 1 for place, read in found.items()}
+        offsets = {
+            topic_partition: read[-1].offset + 1 for topic_partition, read in batches.items()
+        }
         await producer.send_offsets_to_transaction(offsets, APPLIER_GROUP)
-        await self._end(producer, attempt, commits=True)
+        await self._end_transaction(producer, attempt, commits=True)
 
 
 class OwnWriter(_Application):
@@ -456,9 +477,9 @@ class OwnWriter(_Application):
     It repeats and delays requests, as a network may do.
     """
 
-    async def _live_once(self, draws: Random) -> None:
+    async def _run_until_error(self, draws: Random) -> None:
         simulation = self._work.simulation
-        topics = [place.topic for place in self._work.outputs]
+        topics = [topic_partition.topic for topic_partition in self._work.output_partitions]
         version = draws.choice((0, V2, V2))
         servers = simulation.bootstrap_servers
         wall_ms = simulation.loop.wall_ms
@@ -467,17 +488,17 @@ class OwnWriter(_Application):
             await producer.init_producer_id(draws.choice((3_000, 6_000, 12_000)))
             while True:
                 await asyncio.sleep(draws.expovariate(1 / self._work.plan.gap_s))
-                if not self._work.ending:
-                    await self._transact(producer, draws)
+                if not self._work.is_ending:
+                    await self._write_one_transaction(producer, draws)
         except (KafkaError, ConnectionLost) as error:
             simulation.note(f"{self.name} begins anew: {error!r}")
         await producer.close()
 
-    async def _transact(self, producer: OwnProducer, draws: Random) -> None:
+    async def _write_one_transaction(self, producer: OwnProducer, draws: Random) -> None:
         """Write one transaction; raises KafkaError, ConnectionLost."""
-        attempt = self._attempt()
+        attempt = self._new_attempt()
         for part in range(draws.choice((1, 2, 3))):
-            await producer.send(self._made(producer, attempt, part, draws))
+            await producer.send(self._build_batch(producer, attempt, part, draws))
             if not part and self._last is not None and draws.random() < _REPEATS:
                 await producer.resend_end_txn(self._last)
             if draws.random() < _OFFSETS:
@@ -487,45 +508,49 @@ class OwnWriter(_Application):
         late = None
         commits = draws.random() >= _ABORTS
         if not commits and draws.random() < _REPEATS:
-            late = self._made(producer, attempt, -1, draws)
+            late = self._build_batch(producer, attempt, -1, draws)
             producer.reuse_sequence(late)
-        await self._end_own(producer, attempt, commits=commits)
+        await self._send_end_txn(producer, attempt, commits=commits)
         if late is not None:
             # This batch was in transit when the transaction was aborted. The leader may accept
             # it until the marker is written, and it is then aborted like the rest.
             await producer.send_once(late)
             producer.advance_sequence(late)
 
-    def _made(self, producer: OwnProducer, attempt: Attempt, part: int, draws: Random) -> Sent:
-        place = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
-        values = _values(attempt, part, draws)
+    def _build_batch(
+        self, producer: OwnProducer, attempt: Attempt, part: int, draws: Random
+    ) -> Sent:
+        topic_partition = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
+        values = _draw_values(attempt, part, draws)
         for value in values:
-            self._work.ledger.send(attempt, value, place)
-        return producer.next_batch(place, values)
+            self._work.ledger.record_send(attempt, value, topic_partition)
+        return producer.next_batch(topic_partition, values)
 
     async def _commit_offsets(
         self, producer: OwnProducer, attempt: Attempt, draws: Random
     ) -> None:
         """Commit an offset in the transaction, and sometimes others outside of it."""
-        place = TopicPartition(LEDGER, 0)
+        topic_partition = TopicPartition(LEDGER, 0)
         self._offset += 1
         if draws.random() < _REPEATS:
             try:
-                await producer.commit_offset(place, self._offset, 7, "nobody")
+                await producer.commit_offset(topic_partition, self._offset, 7, "nobody")
             except KafkaError as error:
                 if error.code not in _NO_MEMBER:
                     raise
             else:
                 self._work.simulation.violated("T13", f"{self.name} commits as nobody")
         if draws.random() < _REPEATS:
-            await producer.commit_offset_outside_transaction(place, self._offset)
+            await producer.commit_offset_outside_transaction(topic_partition, self._offset)
             self._offset += 1
-        await producer.commit_offset(place, self._offset)
+        await producer.commit_offset(topic_partition, self._offset)
         self._offset += 1
         if draws.random() < _REPEATS:
-            await producer.commit_offset_outside_transaction(place, self._offset)
+            await producer.commit_offset_outside_transaction(topic_partition, self._offset)
 
-    async def _end_own(self, producer: OwnProducer, attempt: Attempt, *, commits: bool) -> None:
+    async def _send_end_txn(
+        self, producer: OwnProducer, attempt: Attempt, *, commits: bool
+    ) -> None:
         self._last = None
         attempt.asked = commits
         ended = await producer.end(committed=commits)

@@ -1,8 +1,8 @@
 """Clients of a trial whose data expires, to test retention, compaction and expiry.
 
 They write to topics of their own with short retention times, leave a group, keep a transaction
-open for long, and delete records while a topic is compacted. `watch_upkeep` and `overdue` check
-what the brokers remove and keep.
+open for long, and delete records while a topic is compacted. `watch_upkeep` and
+`describe_unexpired_data` check what the brokers remove and keep.
 """
 
 from __future__ import annotations
@@ -76,11 +76,11 @@ class UpkeepWorkload:
             await self._simulation.cluster.create_topic(name, config=config)
         host = self._simulation.host(_HOST)
         for client in (
-            self._repeated(self._write),
-            self._repeated(self._delete),
-            self._repeated(lambda: self._transact("upkeep-often", 0.5, 2.0)),
-            self._repeated(lambda: self._transact("upkeep-long", 8.0, 14.0)),
-            self._consume(),
+            self._repeat_until_end(self._produce_records),
+            self._repeat_until_end(self._delete_records),
+            self._repeat_until_end(lambda: self._write_transactions("upkeep-often", 0.5, 2.0)),
+            self._repeat_until_end(lambda: self._write_transactions("upkeep-long", 8.0, 14.0)),
+            self._join_commit_and_leave(),
         ):
             self._tasks.append(host.spawn(client, name=_HOST))
 
@@ -90,19 +90,19 @@ class UpkeepWorkload:
             await task
 
     @property
-    def _ending(self) -> bool:
+    def _is_ending(self) -> bool:
         return self._simulation.now >= self._end_s
 
-    async def _repeated(self, step: Callable[[], Awaitable[None]]) -> None:
+    async def _repeat_until_end(self, step: Callable[[], Awaitable[None]]) -> None:
         """Repeat a step until `end_s`, also after failed requests."""
-        while not self._ending:
+        while not self._is_ending:
             try:
                 await step()
             except (KafkaError, ConnectionLost, TimeoutError) as error:
                 self._simulation.note(f"{_HOST} tries again: {error!r}")
                 await asyncio.sleep(_AGAIN_S)
 
-    async def _write(self) -> None:
+    async def _produce_records(self) -> None:
         """Write some records to the topics with short retention and to the compacted topic."""
         draws = self._draws
         client = self._simulation.cluster.client()
@@ -115,7 +115,7 @@ class UpkeepWorkload:
         ]
         await client.produce(STATES, 0, states, timeout_ms=2_000)
 
-    async def _delete(self) -> None:
+    async def _delete_records(self) -> None:
         """Delete the first records of the compacted topic, as an administrator may do."""
         await asyncio.sleep(self._draws.uniform(0.05, 0.6))
         cluster = self._simulation.cluster
@@ -132,7 +132,7 @@ class UpkeepWorkload:
         request = build_request(ApiKey.DELETE_RECORDS, 2, shape)
         await cluster.client().call(leader, ApiKey.DELETE_RECORDS, 2, request)
 
-    async def _transact(self, name: str, least_s: float, most_s: float) -> None:
+    async def _write_transactions(self, name: str, least_s: float, most_s: float) -> None:
         """Write transactions that stay open for some seconds."""
         simulation = self._simulation
         draws = self._draws
@@ -141,7 +141,7 @@ class UpkeepWorkload:
         )
         try:
             await producer.init_producer_id(60_000)
-            while not self._ending:
+            while not self._is_ending:
                 await producer.send(
                     producer.next_batch(TopicPartition(LONG, 0), [name.encode()])
                 )
@@ -150,10 +150,10 @@ class UpkeepWorkload:
         finally:
             await producer.close()
 
-    async def _consume(self) -> None:
+    async def _join_commit_and_leave(self) -> None:
         """Join a group as its only member, commit offset 0 at once, and leave later."""
         from aiokafka import AIOKafkaConsumer
-        from aiokafka import TopicPartition as Place
+        from aiokafka import TopicPartition as ClientPartition
         from aiokafka.errors import KafkaError as ClientError
 
         left_s = self._draws.uniform(0.4, 0.9) * self._end_s
@@ -170,7 +170,7 @@ class UpkeepWorkload:
         try:
             await consumer.start()
             await consumer.getmany(timeout_ms=1_000)
-            await consumer.commit({Place(LONG, 0): 0})
+            await consumer.commit({ClientPartition(LONG, 0): 0})
             await asyncio.sleep(max(0.0, left_s - self._simulation.now))
             # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.
             errors = await asyncio.gather(consumer.stop(), return_exceptions=True)
@@ -186,10 +186,10 @@ async def watch_upkeep(simulation: Simulation) -> None:
     seen: dict[tuple[int, str], tuple[int, LogView]] = {}
     while True:
         now: dict[tuple[int, str], tuple[int, LogView]] = {}
-        for broker, living in simulation.invariants.model.brokers.items():
+        for broker, node in simulation.invariants.model.brokers.items():
             if not simulation.broker(broker).running:
                 continue
-            for partition in living.replicas:
+            for partition in node.replicas:
                 leader = partition.leader
                 log = partition.log
                 if leader is None:
@@ -197,34 +197,34 @@ async def watch_upkeep(simulation: Simulation) -> None:
                 key = broker, log.name
                 epoch, before = seen.get(key, (-1, None))
                 if before is not None and before.log is log and epoch == leader.leader_epoch:
-                    simulation.invariants.run("upkept", _event(living, before))
+                    simulation.invariants.run("upkept", _maintenance_event(node, before))
                 now[key] = leader.leader_epoch, LogView.of(log)
         seen = now
         await simulation.sleep(POLL_S)
 
 
-def _event(living: Broker, before: LogView) -> MaintenanceEvent:
-    expiration_ms = living.image.broker_config().producer_id_expiration_ms
-    return MaintenanceEvent(living.node_id, before, living.clock.wall_ms(), expiration_ms)
+def _maintenance_event(node: Broker, before: LogView) -> MaintenanceEvent:
+    expiration_ms = node.image.broker_config().producer_id_expiration_ms
+    return MaintenanceEvent(node.node_id, before, node.clock.wall_ms(), expiration_ms)
 
 
-def overdue(simulation: Simulation) -> str | None:
+def describe_unexpired_data(simulation: Simulation) -> str | None:
     """Describe data that brokers should have removed by now (L11), or return None.
 
     The result is valid only if all clients have been idle for long enough.
     """
     model = simulation.invariants.model
-    for broker, living in model.brokers.items():
-        now_ms = living.clock.wall_ms()
-        for partition in living.replicas:
+    for broker, node in model.brokers.items():
+        now_ms = node.clock.wall_ms()
+        for partition in node.replicas:
             log = partition.log
             if log.producers.entries:
                 return f"broker {broker} still has {log.producers} of {log.partition}"
             limit_ms = log.config.retention_ms
             old = [
-                each
-                for each in log.segments[:-1]
-                if log.config.deleted and 0 <= limit_ms < now_ms - each.max_timestamp_ms
+                segment
+                for segment in log.segments[:-1]
+                if log.config.deleted and 0 <= limit_ms < now_ms - segment.max_timestamp_ms
             ]
             if old:
                 return (
@@ -233,7 +233,7 @@ def overdue(simulation: Simulation) -> str | None:
             is_led = partition.leader is not None
             if is_led and partition.topic_partition.topic == OFFSETS_TOPIC:
                 index = partition.topic_partition.partition
-                offsets = living.groups.at(index).coordinator.offsets()
+                offsets = node.groups.at(index).coordinator.offsets()
                 if offsets:
                     return f"the offsets of empty groups have not expired: {list(offsets)}"
     if model.transactions.known and not model.transactions.may_have_lost:

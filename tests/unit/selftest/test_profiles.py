@@ -6,14 +6,19 @@ from random import Random
 
 from minikafka.core.base.config import BrokerConfig
 from minikafka.selftest.mutations.mutation import Mutation
-from minikafka.selftest.profiles import PROFILES, drawn_groups, drawn_kinds, drawn_shape
+from minikafka.selftest.profiles import (
+    PROFILES,
+    draw_fault_kinds,
+    draw_groups,
+    draw_trial_shape,
+)
 from minikafka.sim import chaos
 
 
 def test_swarm_profile_generates_valid_clusters() -> None:
     sizes = set()
     for seed in range(200):
-        shape = drawn_shape(PROFILES["swarm"], Random(seed), None)
+        shape = draw_trial_shape(PROFILES["swarm"], Random(seed), None)
         BrokerConfig.parse(1, dict(shape.config))
         factor = int(shape.config["default.replication.factor"])
         assert 1 <= int(shape.config["min.insync.replicas"]) <= factor <= shape.brokers
@@ -27,17 +32,17 @@ def test_planted_bug_overrides_the_random_config_and_faults() -> None:
         "", (), list, kinds=("kill",), config={"min.insync.replicas": 3}, acks=1
     )
     draws = Random(1)
-    shape = drawn_shape(PROFILES["default"], draws, mutation)
+    shape = draw_trial_shape(PROFILES["default"], draws, mutation)
     assert shape.config["min.insync.replicas"] == 3
     assert shape.acks == (1, 1)
-    assert drawn_kinds(PROFILES["default"], draws, mutation) == (chaos.kill,)
+    assert draw_fault_kinds(PROFILES["default"], draws, mutation) == (chaos.kill,)
 
 
 def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
     found = []
     for seed in range(100):
-        shape = drawn_shape(PROFILES["swarm"], Random(seed), None)
-        drawn = drawn_groups(PROFILES["swarm"], seed, None, shape)
+        shape = draw_trial_shape(PROFILES["swarm"], Random(seed), None)
+        drawn = draw_groups(PROFILES["swarm"], seed, None, shape)
         assert (drawn.topics, drawn.acks, drawn.brokers) == (
             shape.topics,
             shape.acks,
@@ -51,24 +56,24 @@ def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
 
 def test_groups_profile_always_has_groups_and_default_profile_has_none() -> None:
     for seed in range(30):
-        shape = drawn_shape(PROFILES["default"], Random(seed), None)
-        assert drawn_groups(PROFILES["default"], seed, None, shape) is shape
-        assert drawn_groups(PROFILES["groups"], seed, None, shape).groups
+        shape = draw_trial_shape(PROFILES["default"], Random(seed), None)
+        assert draw_groups(PROFILES["default"], seed, None, shape) is shape
+        assert draw_groups(PROFILES["groups"], seed, None, shape).groups
 
 
 def test_planted_bug_gets_groups_only_if_it_asks_for_them() -> None:
     """This keeps the recorded seeds of other bugs valid."""
-    shape = drawn_shape(PROFILES["groups"], Random(1), None)
+    shape = draw_trial_shape(PROFILES["groups"], Random(1), None)
     other, meant = Mutation("", (), list), Mutation("", (), list, groups=True)
-    assert drawn_groups(PROFILES["groups"], 1, other, shape).groups == ()
-    assert drawn_groups(PROFILES["groups"], 1, meant, shape).groups
+    assert draw_groups(PROFILES["groups"], 1, other, shape).groups == ()
+    assert draw_groups(PROFILES["groups"], 1, meant, shape).groups
 
 
 def test_only_the_last_group_gets_a_random_protocol() -> None:
     protocols: dict[str, int] = {}
     for seed in range(100):
-        shape = drawn_shape(PROFILES["groups"], Random(seed), None)
-        drawn = drawn_groups(PROFILES["groups"], seed, None, shape)
+        shape = draw_trial_shape(PROFILES["groups"], Random(seed), None)
+        drawn = draw_groups(PROFILES["groups"], seed, None, shape)
         BrokerConfig.parse(1, dict(drawn.config))
         *others, last = drawn.groups
         assert all(plan.protocol == "classic" for plan in others)
@@ -81,11 +86,11 @@ def test_only_the_last_group_gets_a_random_protocol() -> None:
 
 
 def test_planted_bug_selects_the_group_protocol() -> None:
-    shape = drawn_shape(PROFILES["groups"], Random(1), None)
+    shape = draw_trial_shape(PROFILES["groups"], Random(1), None)
     for seed in range(20):
         classic = Mutation("", (), list, groups=True)
-        drawn = drawn_groups(PROFILES["groups"], seed, classic, shape)
+        drawn = draw_groups(PROFILES["groups"], seed, classic, shape)
         assert {plan.protocol for plan in drawn.groups} == {"classic"}
         other = Mutation("", (), list, groups=True, protocol="consumer")
-        drawn = drawn_groups(PROFILES["groups"], seed, other, shape)
+        drawn = draw_groups(PROFILES["groups"], seed, other, shape)
         assert drawn.groups[-1].protocol == "consumer"

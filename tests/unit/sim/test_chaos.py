@@ -63,11 +63,11 @@ def test_cluster_recovers_from_each_kind_of_fault(kind: Callable[..., Any]) -> N
         transactions = TransactionWorkload(simulation, {"t": 2}, PLANS.get(kind), END_S)
         transactions.start()
         await simulation.chaos(kind, every=(0.3, 1), until=END_S)
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         groups.stop()
-        await transactions.settled(60)
+        await transactions.wait_until_converged(60)
         await transactions.stop()
-        assert transactions.wrong() is None
+        assert transactions.find_violation() is None
         await simulation.converged()
         assert all(broker.up for broker in simulation.brokers)
         return simulation.faults
@@ -100,7 +100,7 @@ def test_silent_group_leader_fault_retries_while_the_topic_is_unknown() -> None:
     """After a full restart, brokers have no metadata until a controller is elected."""
 
     async def scenario(simulation: Simulation) -> bool:
-        mute = asyncio.ensure_future(group_faults._lead_mutely(simulation, ()))
+        mute = asyncio.ensure_future(group_faults._heartbeat_without_syncing(simulation, ()))
         await simulation.sleep(5.0)
         waits = not mute.done()
         mute.cancel()

@@ -75,14 +75,14 @@ class World:
         fresh = self.logs[partition][start : start + self.draws.randrange(1, 9)]
         if fresh:
             self.read[reader, partition] = start + len(fresh)
-            self.history.polled(reader, "t", partition, fresh, self.now)
+            self.history.record_poll(reader, "t", partition, fresh, self.now)
 
     def _seek(self, reader: str, partition: int) -> None:
         log = self.logs[partition]
         # At most the log end offset: a broker refuses to read from above it.
         offset = self.draws.randrange(log[-1][0] + 2 if log else 1)
         self.read[reader, partition] = bisect_left(log, (offset,))
-        self.history.positioned(reader, "t", partition, offset, self.now)
+        self.history.record_seek(reader, "t", partition, offset, self.now)
 
     def finish(self) -> History:
         """Let everything end, and be read."""
@@ -121,7 +121,8 @@ def _acked(history: History, acks: int = -1) -> Send:
     return next(
         send
         for send in history.sends
-        if (send.outcome, send.acks, send.place) == ("ok", acks, ("t", 0)) and send.offset
+        if (send.outcome, send.acks, send.topic_partition) == ("ok", acks, ("t", 0))
+        and send.offset
     )
 
 
@@ -137,7 +138,7 @@ def _lose(history: History) -> None:
 
 def _lose_what_was_read(history: History) -> None:
     at, value = _final(history)[-1]
-    history.polled("c9", "t", 0, [(at, value)], 999)
+    history.record_poll("c9", "t", 0, [(at, value)], 999)
     for send in history.sends:
         if send.value == value:
             send.outcome, send.offset = "info", None
@@ -146,7 +147,7 @@ def _lose_what_was_read(history: History) -> None:
 
 def _replace(history: History) -> None:
     at, _ = _final(history)[5]
-    history.polled("c9", "t", 0, [(at, _final(history)[6][1])], 999)
+    history.record_poll("c9", "t", 0, [(at, _final(history)[6][1])], 999)
 
 
 def _acknowledge_elsewhere(history: History) -> None:
@@ -173,32 +174,32 @@ def _misplace(history: History) -> None:
 def _resurrect(history: History) -> None:
     failed = next(send for send in history.sends if send.outcome == "fail")
     final = _final(history)
-    failed.place = ("t", 0)
+    failed.topic_partition = ("t", 0)
     final.append((final[-1][0] + 1, failed.value))
 
 
 def _go_back(history: History) -> None:
-    history.polled("c9", "t", 0, [_final(history)[1], _final(history)[2]], 998)
-    history.polled("c9", "t", 0, [_final(history)[2], _final(history)[3]], 999)
+    history.record_poll("c9", "t", 0, [_final(history)[1], _final(history)[2]], 998)
+    history.record_poll("c9", "t", 0, [_final(history)[2], _final(history)[3]], 999)
 
 
 def _go_back_in_a_poll(history: History) -> None:
-    history.polled("c9", "t", 0, [_final(history)[2], _final(history)[1]], 999)
+    history.record_poll("c9", "t", 0, [_final(history)[2], _final(history)[1]], 999)
 
 
 def _come_before_the_position(history: History) -> None:
-    history.positioned("c9", "t", 0, _final(history)[4][0], 998)
-    history.polled("c9", "t", 0, [_final(history)[3]], 999)
+    history.record_seek("c9", "t", 0, _final(history)[4][0], 998)
+    history.record_poll("c9", "t", 0, [_final(history)[3]], 999)
 
 
 def _skip(history: History) -> None:
-    history.polled("c9", "t", 0, [_final(history)[3]], 998)
-    history.polled("c9", "t", 0, [_final(history)[5]], 999)
+    history.record_poll("c9", "t", 0, [_final(history)[3]], 998)
+    history.record_poll("c9", "t", 0, [_final(history)[5]], 999)
 
 
 def _skip_from_the_position(history: History) -> None:
-    history.positioned("c9", "t", 0, 0, 998)
-    history.polled("c9", "t", 0, [_final(history)[1]], 999)
+    history.record_seek("c9", "t", 0, 0, 998)
+    history.record_poll("c9", "t", 0, [_final(history)[1]], 999)
 
 
 def _swap(history: History) -> None:
@@ -206,7 +207,7 @@ def _swap(history: History) -> None:
     mine = [
         send
         for send in history.sends
-        if (send.process, send.place, send.outcome) == ("p0", ("t", 0), "ok")
+        if (send.process, send.topic_partition, send.outcome) == ("p0", ("t", 0), "ok")
     ]
     one, other = mine[:2]
     exchanged = {one.value: other.value, other.value: one.value}
@@ -324,8 +325,8 @@ def test_seek_to_an_offset_without_a_record_is_not_a_poll_skip(offset: int | Non
     for at in (2, 3):
         history.ok(history.invoke_send("p", "t", 0, b"%d" % at, -1, at), at, at)
     history.final["t", 0] = [(2, b"2"), (3, b"3")]
-    history.positioned("c", "t", 0, offset, 5)
-    history.polled("c", "t", 0, _final(history), 6)
+    history.record_seek("c", "t", 0, offset, 5)
+    history.record_poll("c", "t", 0, _final(history), 6)
     assert find_anomalies(history, STRICT) == []
 
 

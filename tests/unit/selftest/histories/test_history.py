@@ -24,17 +24,17 @@ def test_send_stays_open_until_its_outcome_is_recorded() -> None:
 def test_send_without_a_partition_gets_it_from_the_acknowledgement() -> None:
     history = History()
     send = history.invoke_send("p", "t", None, b"a", -1, 5)
-    assert send.place == ("t", NO_PARTITION)
+    assert send.topic_partition == ("t", NO_PARTITION)
     history.ok(send, 7, 6, partition=2)
-    assert (send.place, send.offset) == (("t", 2), 7)
+    assert (send.topic_partition, send.offset) == (("t", 2), 7)
 
 
 def test_polls_keep_the_order_of_delivery() -> None:
     """Records come as they came, and a new position is one entry among them."""
     history = History()
-    history.polled("c", "t", 0, [(4, b"x"), (5, b"y")], 1)
-    history.positioned("c", "t", 0, 0, 2)
-    history.positioned("c", "t", 0, None, 3)
+    history.record_poll("c", "t", 0, [(4, b"x"), (5, b"y")], 1)
+    history.record_seek("c", "t", 0, 0, 2)
+    history.record_seek("c", "t", 0, None, 3)
     assert [poll.records for poll in history.polls] == [
         ((4, b"x"), (5, b"y")),
         ((0, b""),),

@@ -62,7 +62,7 @@ def test_consumer_with_a_dead_fetcher_is_closed_and_replaced(
         await simulation.sleep(3.5)
         await workload.stop()
 
-    monkeypatch.setattr(ClientWorkload, "_consumer", consumer)
+    monkeypatch.setattr(ClientWorkload, "_create_consumer", consumer)
     result = run(scenario, seed=1, brokers=1, topics={"t": 1}, keep_trace=False)
     assert result.error is None, result.text()
     assert len(made) == 4

@@ -37,12 +37,12 @@ def test_members_share_all_partitions_and_commit_what_they_read(static: bool) ->
         await produce(simulation)
         groups = GroupWorkload(simulation, {"t": 3}, (plan(2, static=static),), 0)
         groups.start()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         host = simulation.host("member-g0-0")
         host.crash()
         await produce(simulation)
         host.restart()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         groups.stop()
         return groups
 
@@ -60,14 +60,14 @@ def test_group_need_not_settle_if_its_assignment_is_a_year_ahead(ahead_s, state)
         simulation.broker(1).clock_skew(ahead_s)
         groups = GroupWorkload(simulation, {"t": 3}, (plan(1),), 0)
         groups.start()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         simulation.broker(1).clock_skew(0)
         host = simulation.host("member-g0-0")
         host.crash()
         host.restart()
         await produce(simulation)
-        await groups.settled(60)
-        assert groups.skipped() is None
+        await groups.wait_until_converged(60)
+        assert groups.find_skipped_record() is None
         groups.stop()
         return simulation.cluster.group("g0").state
 
@@ -90,11 +90,11 @@ def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[i
         simulation.invariants.on_answer.append(hear)
         groups = GroupWorkload(simulation, {"t": 3}, (plan(2),), 0)
         groups.start()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         await simulation.sleep(3)  # until all is said
         seen.clear()
         await act(simulation, groups)
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         groups.stop()
 
     result = run(scenario, seed=1, topics={"t": 3}, config=CONFIG, keep_trace=False)

@@ -41,8 +41,8 @@ class World:
 
 def test_partition_read_by_two_members_is_reported_as_a_violation() -> None:
     world = World()
-    world.views.take("a", "a", [PLACE])
-    world.views.take("b", "b", [PLACE])
+    world.views.claim_partitions("a", "a", [PLACE])
+    world.views.claim_partitions("b", "b", [PLACE])
     assert world.wrong == ["G5"]
 
 
@@ -50,46 +50,46 @@ def test_partition_read_by_two_members_is_reported_as_a_violation() -> None:
 def test_partition_may_be_taken_once_its_owner_revokes_it_or_is_gone(way: str) -> None:
     """An evicted member may keep reading until its next heartbeat fails (KIP-848)."""
     world = World()
-    world.views.take("a", "a", [PLACE])
+    world.views.claim_partitions("a", "a", [PLACE])
     match way:
         case "gave it up":
-            world.views.drop("a", [PLACE])
+            world.views.release_partitions("a", [PLACE])
         case "gave up all":
-            world.views.clear("a")
+            world.views.release_all("a")
         case "down":
             world.down.append("a")
         case "put out":
             world.offsets.consumers.apply_record(CurrentAssignment("g", "a", None))
         case _:
             world.offsets.may_have_lost = True
-    world.views.take("b", "b", [PLACE])
+    world.views.claim_partitions("b", "b", [PLACE])
     assert (world.wrong, world.views.moves) == ([], 2)
 
 
 def test_evicted_member_is_exempt_from_the_ownership_check() -> None:
     """It was paused, and takes what it was granted before; its commits are fenced."""
     world = World()
-    world.views.take("a", "a", [PLACE])
+    world.views.claim_partitions("a", "a", [PLACE])
     world.offsets.consumers.apply_record(CurrentAssignment("g", "b", None))
-    world.views.take("b", "b", [PLACE])
+    world.views.claim_partitions("b", "b", [PLACE])
     assert world.wrong == []
 
 
 def test_fetched_offset_below_an_acknowledged_commit_is_reported_as_a_violation() -> None:
     world = World()
-    world.views.acknowledged(PLACE, 5)
-    world.views.fetched(PLACE, 5)
+    world.views.record_commit(PLACE, 5)
+    world.views.check_fetched_offset(PLACE, 5)
     assert world.wrong == []
-    world.views.fetched(PLACE, 4)
+    world.views.check_fetched_offset(PLACE, 4)
     assert world.wrong == ["G4"]
 
 
 def test_unanswered_commit_may_take_effect_after_later_commits() -> None:
     """An unanswered commit may apply after later ones, and a reset may restart the group."""
     world = World()
-    world.views.unanswered(PLACE, 3)
-    world.views.acknowledged(PLACE, 5)
-    world.views.fetched(PLACE, 3)
-    world.views.reset(PLACE)
-    world.views.fetched(PLACE, 0)
+    world.views.record_unconfirmed_commit(PLACE, 3)
+    world.views.record_commit(PLACE, 5)
+    world.views.check_fetched_offset(PLACE, 3)
+    world.views.record_offset_reset(PLACE)
+    world.views.check_fetched_offset(PLACE, 0)
     assert world.wrong == []

@@ -50,7 +50,7 @@ def test_share_members_receive_and_acknowledge_all_records_despite_crashes() -> 
         await simulation.sleep(5)
         simulation.broker(leader).restart()
         await simulation.sleep(12)
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         groups.stop()
 
     result = run(scenario, seed=1, topics={"t": 3}, config=CONFIG, keep_trace=False)
@@ -63,12 +63,12 @@ def test_share_group_with_unacknowledged_records_has_not_converged() -> None:
         await produce(simulation, 3)
         groups = GroupWorkload(simulation, {"t": 3}, (PLAN,), 0)
         groups.start()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         for number in range(2):
             simulation.host(f"member-g0-{number}").pause(5)
         await produce(simulation, 3)
         await simulation.sleep(1)
-        missing = groups.unmet()
+        missing = groups.convergence_problem()
         groups.stop()
         return missing
 

@@ -48,12 +48,12 @@ def test_threads_share_all_tasks_and_commit_what_they_read(static: bool) -> None
         await produce(simulation)
         groups = GroupWorkload(simulation, {"t": 3}, (plan,), 0)
         groups.start()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         host = simulation.host("member-g0-0")
         host.crash()
         await produce(simulation)
         host.restart()
-        await groups.settled(60)
+        await groups.wait_until_converged(60)
         await simulation.sleep(10)
         groups.stop()
         return groups
@@ -83,7 +83,7 @@ def test_thread_that_has_missed_its_tasks_joins_again(monkeypatch: pytest.Monkey
         plan = GroupPlan("g0", 2, "", True, False, 3_000, "streams")
         groups = GroupWorkload(simulation, {"t": 3}, (plan,), 0)
         groups.start()
-        await groups.settled(200)
+        await groups.wait_until_converged(200)
         groups.stop()
 
     result = run(scenario, seed=1, topics={"t": 3}, config=CONFIG, keep_trace=False)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from minikafka.broker.partition import Partition
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.selftest.profiles import PROFILES
-from minikafka.selftest.trial import Trial, drawn_trial
+from minikafka.selftest.trial import Trial, draw_trial
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
@@ -257,7 +257,7 @@ def test_trial_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
     """The broker repairs the file that a reader has found damaged."""
     profile = dataclasses.replace(PROFILES["calm"], consumers=0)
     shape = dataclasses.replace(
-        drawn_trial(1, profile="calm").shape, topics={"t": 1}, acks=(), racks=None
+        draw_trial(1, profile="calm").shape, topics={"t": 1}, acks=(), racks=None
     )
 
     async def scenario(s: Simulation) -> None:
