@@ -21,7 +21,7 @@ class BackgroundWork:
 
     Args:
         name: the broker's name, for messages.
-        timers: for `every` and `pause`; the default is the loop.
+        timers: for `run_periodically` and `pause`; the default is the loop.
     """
 
     def __init__(
@@ -49,7 +49,7 @@ class BackgroundWork:
                 return
             answer.set(value)
 
-        def ended(done: asyncio.Task[None]) -> None:
+        def on_task_done(done: asyncio.Task[None]) -> None:
             self._tasks.pop(done, None)
             if not answer.done:
                 # The task was cancelled before its first step.
@@ -58,13 +58,13 @@ class BackgroundWork:
 
         task = self._loop.create_task(run())
         self._tasks[task] = None
-        task.add_done_callback(ended)
+        task.add_done_callback(on_task_done)
         return answer
 
-    def keep_going(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
+    def run_until_stopped(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
         """Run a coroutine until `stop`; report its exception to the event loop if it fails."""
 
-        def ended(done: Deferred[None]) -> None:
+        def on_task_done(done: Deferred[None]) -> None:
             try:
                 done.result()
             except asyncio.CancelledError:
@@ -73,9 +73,9 @@ class BackgroundWork:
                 message = f"{self._name} has no {what} any more"
                 self._loop.call_exception_handler({"message": message, "exception": error})
 
-        self.spawn(coroutine).on_done(ended)
+        self.spawn(coroutine).on_done(on_task_done)
 
-    def every(
+    def run_periodically(
         self,
         name: str,
         interval_ms: int,
@@ -89,11 +89,13 @@ class BackgroundWork:
 
         def fire() -> None:
             self._periodic[name] = self._timers.call_later(interval_ms / 1000, fire)
-            go_on(action())
+            run_next_step(action())
 
-        def go_on(steps: Steps[None] | None) -> None:
+        def run_next_step(steps: Steps[None] | None) -> None:
             if steps is not None and next(steps, _DONE) is not _DONE:
-                self._periodic[f"rest of {name}"] = self._timers.call_later(0, go_on, steps)
+                self._periodic[f"rest of {name}"] = self._timers.call_later(
+                    0, run_next_step, steps
+                )
 
         delay_ms = interval_ms if first_ms is None else first_ms
         self._periodic[name] = self._timers.call_later(delay_ms / 1000, fire)
@@ -107,10 +109,10 @@ class BackgroundWork:
 
     async def pause(self, seconds: float) -> None:
         """Wait. Cancellation: safe."""
-        over: asyncio.Future[None] = self._loop.create_future()
-        timer = self._timers.call_later(seconds, _settle, over)
+        future: asyncio.Future[None] = self._loop.create_future()
+        timer = self._timers.call_later(seconds, _resolve_future, future)
         try:
-            await over
+            await future
         finally:
             timer.cancel()
 
@@ -131,6 +133,6 @@ class BackgroundWork:
                     continue
 
 
-def _settle(over: asyncio.Future[None]) -> None:
-    if not over.done():
-        over.set_result(None)
+def _resolve_future(future: asyncio.Future[None]) -> None:
+    if not future.done():
+        future.set_result(None)

@@ -247,9 +247,9 @@ class Broker:
             self.services,
             machine,
             broker_epoch=self._broker_epoch,
-            prepare=self._prepare,
-            publish=self._publish,
-            on_led=self._on_led,
+            prepare=self._apply_roles_early,
+            publish=self._publish_metadata,
+            on_led=self._on_became_leader,
             on_snapshot=self._on_snapshot,
         )
 
@@ -273,8 +273,8 @@ class Broker:
             self.clock,
             self.purgatory,
             on_role=self._on_role,
-            on_isr_wanted=self._isr_changes.consider,
-            on_led=self._on_led,
+            on_isr_wanted=self._isr_changes.maybe_request_change,
+            on_led=self._on_became_leader,
             on_produced=None if observer is None else observer.produced,
             log_observer=observer,
             stored_logs=self._stored_logs,
@@ -344,7 +344,7 @@ class Broker:
         """Verifies the files of logs, and copies damaged records from other replicas."""
         from minikafka.broker.replicas.log_repair import LogRepair  # only for stored logs
 
-        return LogRepair(self.services, self.replicas, self._storage, self._note_change)
+        return LogRepair(self.services, self.replicas, self._storage, self._notify_listeners)
 
     def _on_damage(self, damage: DamagedRecords) -> None:
         self.repair.on_damage(damage)
@@ -415,22 +415,27 @@ class Broker:
     def _broker_epoch(self) -> int:
         return self.lifecycle.broker_epoch
 
-    def _prepare(self, image: MetadataImage, delta: MetadataDelta) -> bool:
+    def _apply_roles_early(self, image: MetadataImage, delta: MetadataDelta) -> bool:
         """Apply some new roles before the image; return False if this broker has no roles yet."""
         if self._publisher.begun:
             self.replicas.apply_roles(image, delta)
         return self._publisher.begun
 
-    def _publish(self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta) -> None:
+    def _publish_metadata(
+        self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta
+    ) -> None:
         """Pass an image to all parts; `rest` has the changes that the replicas do not have yet."""
         if self.observer is not None:
             self.observer.applied(image, delta)
         for broker_id in delta.brokers_changed:
-            known = image.brokers.get(broker_id)
-            if known is not None and known.broker_port:
+            registration = image.brokers.get(broker_id)
+            if registration is not None and registration.broker_port:
                 # The address must be known before a part connects to the broker.
-                self._network.learn(
-                    broker_id, known.broker_epoch, known.broker_host, known.broker_port
+                self._network.set_remote_address(
+                    broker_id,
+                    registration.broker_epoch,
+                    registration.broker_host,
+                    registration.broker_port,
                 )
         self._publisher.publish(image, rest)
         if image.client_quotas or self.quotas is not None:
@@ -439,7 +444,7 @@ class Broker:
         self.share_state.on_metadata(image, delta)
         self.cleaner.watch(delta)
         self.metadata.changed.wake()
-        self._note_change()
+        self._notify_listeners()
 
     def _apply_quotas(self, image: MetadataImage) -> None:
         if self.quotas is None:
@@ -457,9 +462,9 @@ class Broker:
         if self.lifecycle.is_unfenced:
             # The broker continues an earlier registration.
             self.metadata.changed.wake()
-        self._note_change()
+        self._notify_listeners()
 
-    def _on_led(self, partition: Partition) -> None:
+    def _on_became_leader(self, partition: Partition) -> None:
         if self.observer is not None:
             self.observer.led(partition)
 
@@ -474,23 +479,27 @@ class Broker:
         self.replicas.host(self.quorum.partition)
         self.quorum.start()
         if self.config.broker_registration_enable:
-            self.work.keep_going("heartbeats", self.lifecycle.run())
+            self.work.run_until_stopped("heartbeats", self.lifecycle.run())
         config = self.config
-        self.work.every(
+        self.work.run_periodically(
             "isr", max(1, config.replica_lag_time_max_ms // 2), self.replicas.check_isr
         )
         interval_ms = config.log_retention_check_interval_ms
         delay_ms = config.get_int("log.initial.task.delay.ms")
-        self.work.every("retention", interval_ms, self._run_retention, delay_ms)
+        self.work.run_periodically("retention", interval_ms, self._run_retention, delay_ms)
         # If the interval is 0 or less, Kafka checks only once.
         interval_ms = config.get_int("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
-        self.work.every("flush", interval_ms, self._flush_due, delay_ms)
+        self.work.run_periodically("flush", interval_ms, self._flush_due, delay_ms)
         interval_ms = config.get_int("replica.high.watermark.checkpoint.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
-        self.work.every("high watermarks", interval_ms, self.replicas.store_watermarks)
+        self.work.run_periodically(
+            "high watermarks", interval_ms, self.replicas.store_watermarks
+        )
         interval_ms = config.producer_id_expiration_check_interval_ms
-        self.work.every("producer expiry", interval_ms, self.cleaner.expire_producers)
+        self.work.run_periodically(
+            "producer expiry", interval_ms, self.cleaner.expire_producers
+        )
         if config.text("delegation.token.secret.key") is not None:
             from minikafka.broker.quorum.token_expiry import expire_tokens  # rarely used
 
@@ -561,7 +570,7 @@ class Broker:
             self._network.time,
             self._network.turns,
             broker_epoch=self._broker_epoch,
-            on_change=self._note_change,
+            on_change=self._notify_listeners,
             quota=self.replicas.throttles.follower,
             now_ms=self.clock.monotonic_ms,
         )
@@ -570,7 +579,7 @@ class Broker:
         """Call `listener` after every change that a test may wait for."""
         self.listeners.append(listener)
 
-    def _note_change(self) -> None:
+    def _notify_listeners(self) -> None:
         for listener in self.listeners:
             listener()
 

@@ -99,15 +99,21 @@ class ClientTelemetry:
         Raises:
             KafkaError: THROTTLING_QUOTA_EXCEEDED if the client asks again too soon.
         """
-        found = self._instance(instance_id or random_id(self._chance), client)
-        times = [time for time in (found.last_get_ms, found.last_push_ms) if time is not None]
-        if times and now_ms - max(times) < found.interval_ms:
-            if found.error not in _ASK_AGAIN:
+        subscription = self._get_or_create_instance(
+            instance_id or random_id(self._chance), client
+        )
+        times = [
+            time
+            for time in (subscription.last_get_ms, subscription.last_push_ms)
+            if time is not None
+        ]
+        if times and now_ms - max(times) < subscription.interval_ms:
+            if subscription.error not in _ASK_AGAIN:
                 raise KafkaError(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
         else:
-            found.last_get_ms = now_ms
-        found.error = ErrorCode.NONE
-        return found
+            subscription.last_get_ms = now_ms
+        subscription.error = ErrorCode.NONE
+        return subscription
 
     def push(
         self,
@@ -132,43 +138,43 @@ class ClientTelemetry:
         """
         if metrics.client_instance_id in _RESERVED:
             raise KafkaError(ErrorCode.INVALID_REQUEST)
-        found = self._instance(metrics.client_instance_id, client)
+        subscription = self._get_or_create_instance(metrics.client_instance_id, client)
         try:
-            self._check(found, metrics, compression, subscription_id, now_ms)
+            self._validate_push(subscription, metrics, compression, subscription_id, now_ms)
             if metrics.payload:
-                self._keep(metrics, compression)
+                self._store_metrics(metrics, compression)
         except KafkaError as error:
-            found.error = error.code
+            subscription.error = error.code
             raise
         finally:
-            found.terminating = metrics.terminating
-        found.error = ErrorCode.NONE
+            subscription.terminating = metrics.terminating
+        subscription.error = ErrorCode.NONE
 
-    def _check(
+    def _validate_push(
         self,
-        found: ClientSubscription,
+        subscription: ClientSubscription,
         metrics: PushedMetrics,
         compression: int,
         subscription_id: int,
         now_ms: int,
     ) -> None:
-        if found.terminating:
+        if subscription.terminating:
             raise KafkaError(ErrorCode.INVALID_REQUEST)
-        last_get = found.last_get_ms
-        last_push = found.last_push_ms
-        due = last_push is None or now_ms - last_push >= found.interval_ms
+        last_get = subscription.last_get_ms
+        last_push = subscription.last_push_ms
+        due = last_push is None or now_ms - last_push >= subscription.interval_ms
         if due or (last_get is not None and last_push is not None and last_get > last_push):
-            found.last_push_ms = now_ms
+            subscription.last_push_ms = now_ms
         elif not metrics.terminating:
             raise KafkaError(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
-        if subscription_id != found.subscription_id:
+        if subscription_id != subscription.subscription_id:
             raise KafkaError(ErrorCode.UNKNOWN_SUBSCRIPTION_ID)
         if compression not in Codec.__members__.values():
             raise KafkaError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
         if len(metrics.payload) > self._payload_bytes_max:
             raise KafkaError(ErrorCode.TELEMETRY_TOO_LARGE)
 
-    def _keep(self, metrics: PushedMetrics, compression: int) -> None:
+    def _store_metrics(self, metrics: PushedMetrics, compression: int) -> None:
         try:
             codec = Codec(compression)
             limit = self._payload_bytes_max
@@ -180,19 +186,21 @@ class ClientTelemetry:
         while len(self.pushed) > PUSHES_MAX or self._pushed_bytes > PUSHED_BYTES_MAX:
             self._pushed_bytes -= len(self.pushed.popleft().payload)
 
-    def _instance(self, instance_id: uuid.UUID, client: ClientIdentity) -> ClientSubscription:
+    def _get_or_create_instance(
+        self, instance_id: uuid.UUID, client: ClientIdentity
+    ) -> ClientSubscription:
         """Return an instance's subscription; compute it again if the configs have changed."""
-        found = self._instances.get(instance_id)
-        if found is None or found.version != self._version:
-            found = self._subscription(instance_id, client)
-            self._instances[instance_id] = found
+        subscription = self._instances.get(instance_id)
+        if subscription is None or subscription.version != self._version:
+            subscription = self._build_subscription(instance_id, client)
+            self._instances[instance_id] = subscription
             self._of_connections[client.connection_id] = instance_id
         self._instances.move_to_end(instance_id)
         if len(self._instances) > INSTANCES_MAX:
             self._instances.popitem(last=False)
-        return found
+        return subscription
 
-    def _subscription(
+    def _build_subscription(
         self, instance_id: uuid.UUID, client: ClientIdentity
     ) -> ClientSubscription:
         """Merge the subscriptions that match a client."""
@@ -204,7 +212,7 @@ class ClientTelemetry:
             pause = values["interval.ms"]
             assert isinstance(wanted, tuple)
             assert isinstance(pause, int)
-            if _matches(values["match"], instance_id, client):
+            if _matches_client(values["match"], instance_id, client):
                 metrics |= dict.fromkeys(wanted)
                 interval_ms = min(interval_ms, pause)
         names = (_ALL,) if _ALL in metrics else tuple(metrics)
@@ -219,7 +227,7 @@ class ClientTelemetry:
         )
 
 
-def _matches(match: object, instance_id: uuid.UUID, client: ClientIdentity) -> bool:
+def _matches_client(match: object, instance_id: uuid.UUID, client: ClientIdentity) -> bool:
     patterns = match_patterns(match if isinstance(match, tuple) else ())
     attributes = {
         "client_instance_id": short_id(instance_id),

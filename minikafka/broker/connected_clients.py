@@ -28,18 +28,18 @@ class ConnectedClients:
         self._fetches: dict[int, tuple[str, dict[Any, int]]] = {}
 
     def note_fetch(
-        self, number: int, client_id: str | None, places: Mapping[Any, object]
+        self, number: int, client_id: str | None, partitions: Mapping[Any, object]
     ) -> None:
-        """Store the time of a consumer's fetch; a place is a topic's name or id and an index."""
+        """Store the time of a consumer's fetch; the keys are (topic name or id, index)."""
         known = self._fetches.get(number)
         if known is None or len(known[1]) > PARTITIONS_MAX:
             known = self._fetches[number] = client_id or "", {}
-        known[1].update(dict.fromkeys(places, self._clock.steady_ms()))
+        known[1].update(dict.fromkeys(partitions, self._clock.steady_ms()))
 
     def fetches(self, image: MetadataImage) -> Iterator[tuple[str, TopicPartition, int]]:
         """Yield client id, partition and steady time of each connection's last fetch of it."""
-        for client_id, places in self._fetches.values():
-            for (topic, number), at_ms in places.items():
+        for client_id, partitions in self._fetches.values():
+            for (topic, number), at_ms in partitions.items():
                 name = image.topic_names.get(topic, topic)
                 yield client_id, TopicPartition(name, number), at_ms
 

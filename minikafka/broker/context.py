@@ -96,5 +96,7 @@ class RequestContext(Struct):
         if self.authorizer is None:
             return ALL_OPERATIONS[resource_type]
         supported = SUPPORTED_OPERATIONS[resource_type]
-        allowed = tuple(each for each in supported if self.may(each, resource_type, name))
+        allowed = tuple(
+            operation for operation in supported if self.may(operation, resource_type, name)
+        )
         return operation_bits(allowed)

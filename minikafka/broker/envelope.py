@@ -69,13 +69,13 @@ def unwrap_request(envelope: EnvelopeRequest) -> ForwardedRequest:
     return ForwardedRequest(key, version, request, client)
 
 
-def enclosed_response(api_key: int, version: int, response: object) -> Shape:
+def wrap_response(api_key: int, version: int, response: object) -> Shape:
     """Return the response to an envelope."""
     buffers = encode_response(api_key, version, 0, response)
     return {"response_data": b"".join(buffers)[LENGTH_BYTES:], "error_code": ErrorCode.NONE}
 
 
-def opened_response(api_key: int, version: int, envelope: Any) -> Any:
+def unwrap_response(api_key: int, version: int, envelope: Any) -> Any:
     """Return the response to the client's request.
 
     Raises:

@@ -54,7 +54,7 @@ async def forward(
             if client is None:
                 response = await wait_for(channel.request(api_key, version, request))
             else:
-                response = await _enclosed(channel, api_key, version, request, client)
+                response = await _send_in_envelope(channel, api_key, version, request, client)
         except ChannelClosed as error:
             problem = KafkaError(ErrorCode.REQUEST_TIMED_OUT, str(error))
         else:
@@ -68,15 +68,15 @@ async def forward(
     raise problem
 
 
-async def _enclosed(
+async def _send_in_envelope(
     channel: Channel, api_key: int, version: int, request: object, client: ForwardedClient
 ) -> Any:
     """Send a request in an envelope; return the response, or the envelope's if it has an error."""
     # Imported here because few clusters have an authorizer.
-    from minikafka.broker.envelope import opened_response, wrap_request
+    from minikafka.broker.envelope import unwrap_response, wrap_request
 
     envelope = wrap_request(api_key, version, request, client)
     response = await wait_for(channel.request(ApiKey.ENVELOPE, 0, envelope))
     if has_error(response, ErrorCode.NOT_CONTROLLER):
         return response
-    return opened_response(api_key, version, response)
+    return unwrap_response(api_key, version, response)

@@ -42,7 +42,7 @@ RETRY_MS = 100
 """Pause before a request is sent again to the same controller, within its timeout."""
 
 # Another registration has replaced this one, or the controller's disk has failed.
-_NO_USE = (ErrorCode.STALE_BROKER_EPOCH, ErrorCode.KAFKA_STORAGE_ERROR)
+_FATAL_ERRORS = (ErrorCode.STALE_BROKER_EPOCH, ErrorCode.KAFKA_STORAGE_ERROR)
 
 
 class BrokerLifecycle:
@@ -84,7 +84,7 @@ class BrokerLifecycle:
         self._advertised_to_brokers = advertised_to_brokers
         self._on_registered = on_registered
         self._leaving = False
-        self._heard_ms = 0
+        self._last_response_ms = 0
         self._interval_ms = services.config.broker_heartbeat_interval_ms
         # DIVERGENCE(short-heartbeats): in Kafka, the timeout is the interval, however short.
         self._timeout_ms = max(self._interval_ms, TIMEOUT_MS_MIN)
@@ -107,7 +107,7 @@ class BrokerLifecycle:
                     self.broker_epoch = await self._register()
                     is_registered = True
                     self._on_registered()
-                await self._beat()
+                await self._send_heartbeats()
             except (ChannelClosed, KafkaError) as error:
                 logger.debug("broker %d: %s", self._services.node_id, error)
                 self.refusal = str(error)
@@ -130,27 +130,29 @@ class BrokerLifecycle:
         self._leaving = True
         config = self._services.config
         clock = self._services.clock
-        deadline_ms = self._deadline(CONTROLLED_SHUTDOWN_MS_MAX)
-        self._heard_ms = clock.steady_ms()
+        deadline_ms = self._deadline_after(CONTROLLED_SHUTDOWN_MS_MAX)
+        self._last_response_ms = clock.steady_ms()
         pause_ms = FIRST_PAUSE_MS
         while self.broker_epoch >= 0 and config.controlled_shutdown_enable:
-            granted = await self._ask_to_go()
-            silent = clock.steady_ms() - self._heard_ms > config.broker_session_timeout_ms
+            granted = await self._request_shutdown()
+            silent = (
+                clock.steady_ms() - self._last_response_ms > config.broker_session_timeout_ms
+            )
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
             await self._services.purgatory.pause(pause_ms)
             pause_ms = self._interval_ms
 
-    async def _ask_to_go(self) -> bool:
+    async def _request_shutdown(self) -> bool:
         """Ask once; return True if the broker may stop, or if another request is useless."""
         try:
-            response = await self._ask(
-                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat
+            response = await self._send_with_retries(
+                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat_fields
             )
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d leaves unheard: %s", self._services.node_id, error)
-            return isinstance(error, KafkaError) and error.code in _NO_USE
-        self._heard_ms = self._services.clock.steady_ms()
+            return isinstance(error, KafkaError) and error.code in _FATAL_ERRORS
+        self._last_response_ms = self._services.clock.steady_ms()
         return bool(response.should_shut_down)
 
     @property
@@ -165,10 +167,13 @@ class BrokerLifecycle:
 
     async def _register(self) -> int:
         services = self._services
-        listeners = [_listener(each.name, each.host, each.port) for each in self._advertised]
+        listeners = [
+            _listener_fields(listener.name, listener.host, listener.port)
+            for listener in self._advertised
+        ]
         if self._advertised_to_brokers is not None:
-            listeners.append(_listener(BROKER_LISTENER, *self._advertised_to_brokers))
-        response = await self._ask(
+            listeners.append(_listener_fields(BROKER_LISTENER, *self._advertised_to_brokers))
+        response = await self._send_with_retries(
             ApiKey.BROKER_REGISTRATION,
             REGISTRATION_VERSION,
             lambda: {
@@ -185,22 +190,22 @@ class BrokerLifecycle:
         )
         return int(response.broker_epoch)
 
-    async def _beat(self) -> None:
+    async def _send_heartbeats(self) -> None:
         """Send a heartbeat each interval, and at once if it will unfence this broker."""
         services = self._services
         while not self._leaving:
             if not self.is_unfenced:
                 await services.metadata.wait(
                     lambda image: image.offset > self.broker_epoch,
-                    self._deadline(self._interval_ms),
+                    self._deadline_after(self._interval_ms),
                 )
-            response = await self._ask(
-                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat
+            response = await self._send_with_retries(
+                ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat_fields
             )
             if response.is_caught_up and not response.is_fenced:
                 await services.purgatory.pause(self._interval_ms)
 
-    def _heartbeat(self) -> Shape:
+    def _heartbeat_fields(self) -> Shape:
         services = self._services
         return {
             "broker_id": services.node_id,
@@ -211,7 +216,9 @@ class BrokerLifecycle:
             "offline_log_dirs": [],
         }
 
-    async def _ask(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
+    async def _send_with_retries(
+        self, key: ApiKey, version: int, shape: Callable[[], Shape]
+    ) -> Any:
         """Send a request to the active controller, and return the response.
 
         Until its timeout, the request is repeated if it does not reach that controller.
@@ -221,31 +228,35 @@ class BrokerLifecycle:
         """
         metadata = self._services.metadata
         # A broker that shuts down must not outwait a short session.
-        deadline_ms = self._deadline(self._interval_ms if self._leaving else self._timeout_ms)
+        deadline_ms = self._deadline_after(
+            self._interval_ms if self._leaving else self._timeout_ms
+        )
         while True:
             await metadata.wait_for_controller(deadline_ms)
             controller_id = metadata.controller_id
             try:
-                return await self._exchange(key, version, shape)
+                return await self._send_once(key, version, shape)
             except (ChannelClosed, KafkaError) as error:
                 self.refusal = str(error)
                 if isinstance(error, KafkaError) and error.code != ErrorCode.NOT_CONTROLLER:
                     raise
-                retry_ms = min(deadline_ms, self._deadline(min(RETRY_MS, self._interval_ms)))
+                retry_ms = min(
+                    deadline_ms, self._deadline_after(min(RETRY_MS, self._interval_ms))
+                )
                 await metadata.wait_for_controller(retry_ms, other_than=controller_id)
                 if self._services.clock.monotonic_ms() >= deadline_ms:
                     raise
 
-    async def _exchange(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
+    async def _send_once(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
         """Send a request once; raise the error of the response, if it has one."""
         channel = self._services.channels.to_controller("lifecycle", self._timeout_ms)
         try:
             if channel is self._disconnected:
                 # Kafka begins a connection with ApiVersions. So if the round trip exceeds the
                 # timeout, no further heartbeat reaches the controller.
-                await self._response(channel, ApiKey.API_VERSIONS, 0, dict)
+                await self._send_and_wait(channel, ApiKey.API_VERSIONS, 0, dict)
                 self._disconnected = None
-            response = await self._response(channel, key, version, shape)
+            response = await self._send_and_wait(channel, key, version, shape)
         except ChannelClosed:
             self._disconnected = channel
             raise
@@ -254,7 +265,7 @@ class BrokerLifecycle:
             raise KafkaError(code)
         return response
 
-    async def _response(
+    async def _send_and_wait(
         self, channel: Channel, key: ApiKey, version: int, shape: Callable[[], Shape]
     ) -> Any:
         """Send a request, and wait for its response or for the timeout of the channel."""
@@ -267,7 +278,7 @@ class BrokerLifecycle:
         responded = Condition(self)
         pending.on_done(lambda _: responded.wake())
         while True:
-            deadline_ms = self._deadline(self._interval_ms)
+            deadline_ms = self._deadline_after(self._interval_ms)
             await wait_for(
                 services.purgatory.wait(lambda: pending.done, [responded], deadline_ms)
             )
@@ -278,9 +289,9 @@ class BrokerLifecycle:
             if key == ApiKey.BROKER_HEARTBEAT:
                 channel.request(key, version, build_request(key, version, shape()))
 
-    def _deadline(self, ms: int) -> int:
+    def _deadline_after(self, ms: int) -> int:
         return self._services.clock.monotonic_ms() + ms
 
 
-def _listener(name: str, host: str, port: int) -> dict[str, object]:
+def _listener_fields(name: str, host: str, port: int) -> dict[str, object]:
     return {"name": name, "host": host, "port": port, "security_protocol": 0}

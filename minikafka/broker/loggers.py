@@ -39,7 +39,7 @@ def levels() -> dict[str, str]:
         for name, logger in known
         if isinstance(logger, logging.Logger) and name.startswith(f"{_PACKAGE}.")
     ]
-    return {name: _level(name) for name in (_ROOT, *sorted(names))}
+    return {name: _effective_level(name) for name in (_ROOT, *sorted(names))}
 
 
 def change_levels(
@@ -59,7 +59,7 @@ def change_levels(
     _check_node(node_id, name)
     ops = tuple(ops)
     for op in ops:
-        _check(op)
+        _check_operation(op)
     for op in () if validate_only else ops:
         _logger(op.name).setLevel(_LEVELS.get(op.value or "", logging.NOTSET))
 
@@ -68,23 +68,25 @@ def _logger(name: str) -> logging.Logger:
     return logging.getLogger(_PACKAGE if name == _ROOT else name)
 
 
-def _level(name: str) -> str:
+def _effective_level(name: str) -> str:
     """Return Kafka's name of the level of a logger, or of the nearest level above it."""
     number = _logger(name).getEffectiveLevel()
-    above = [each for each in _LEVELS if _LEVELS[each] >= number]
+    above = [level for level in _LEVELS if _LEVELS[level] >= number]
     return min(above, key=_LEVELS.__getitem__, default="FATAL")
 
 
 def _check_node(node_id: BrokerId, name: str) -> None:
     try:
-        asked = int(name)
+        requested_id = int(name)
     except ValueError:
         raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
-    if asked != node_id:
-        raise invalid_request(f"Unexpected node id. Expected {node_id}, but received {asked}")
+    if requested_id != node_id:
+        raise invalid_request(
+            f"Unexpected node id. Expected {node_id}, but received {requested_id}"
+        )
 
 
-def _check(op: ConfigOp) -> None:
+def _check_operation(op: ConfigOp) -> None:
     if op.op in (OpType.APPEND, OpType.SUBTRACT):
         raise invalid_request(f"{OpType(op.op).name} operation is not allowed for {_KIND}")
     if op.op not in (OpType.SET, OpType.DELETE):

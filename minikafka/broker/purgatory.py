@@ -125,7 +125,7 @@ class Purgatory:
         self._clock = clock
         self._timers = timers
         expire = self._on_timer
-        self._expire = expire if turns is None else partial(turns.entered, expire)
+        self._expire = expire if turns is None else partial(turns.run_and_drain, expire)
         self._heap: list[_Entry] = []
         self._count = 0
         self._timer: Timer | None = None
@@ -148,9 +148,9 @@ class Purgatory:
         operation.entry = [deadline_ms, self._count, operation]
         heappush(self._heap, operation.entry)
         if self._timer is None or deadline_ms < self._timer_ms:
-            self._arm()
+            self._schedule_timer()
         if len(self._heap) > self._sweep_at:
-            self._sweep()
+            self._purge_completed()
 
     def wait(
         self,
@@ -210,7 +210,7 @@ class Purgatory:
                 operation.finish()
         self._heap.clear()
 
-    def _arm(self) -> None:
+    def _schedule_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -231,9 +231,9 @@ class Purgatory:
             if operation is not None:
                 operation.finish()
                 operation.expire()
-        self._arm()
+        self._schedule_timer()
 
-    def _sweep(self) -> None:
+    def _purge_completed(self) -> None:
         """Drop finished requests; most acks=all waits end long before their deadline."""
         self._heap = [entry for entry in self._heap if entry[2] is not None]
         heapify(self._heap)

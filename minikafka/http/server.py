@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Self
 
 from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
 from minikafka.broker.net.listening import listen
-from minikafka.broker.net.socket_server import accept_no_more
+from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.core.base.addresses import address_text, reachable_host
@@ -130,7 +130,7 @@ class HttpServer:
 
     async def _close(self) -> None:
         if self._listener is not None:
-            await accept_no_more(self._listener)
+            await stop_accepting(self._listener)
             self._listener.close()
         if self._state is not None:
             await self._state.feed.close()

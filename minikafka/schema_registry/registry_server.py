@@ -27,7 +27,7 @@ from minikafka.broker.net.http.connections import ConnectionFactory, read_body, 
 from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
 from minikafka.broker.net.http.guard import Admission, Limits, negotiate_type
 from minikafka.broker.net.listening import listen
-from minikafka.broker.net.socket_server import accept_no_more
+from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
@@ -221,7 +221,7 @@ class SchemaRegistryServer:
         if self._running is None:
             return
         (listener, connections, api), self._running = self._running, None
-        await accept_no_more(listener)
+        await stop_accepting(listener)
         listener.close()
         await connections.close_all(SHUTDOWN_SECONDS)
         await listener.wait_closed()

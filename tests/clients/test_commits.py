@@ -111,7 +111,7 @@ def committed(kafka: Cluster) -> int:
     if coordinator is None:
         return 0
     groups = kafka._cluster._nodes[coordinator].broker.groups
-    known = groups.of("g").read(lambda found: found.committed("g"))
+    known = groups.runner_for("g").read(lambda found: found.committed("g"))
     offsets = [known.get(TopicPartition("orders", p)) for p in range(PARTITIONS)]
     return sum(each.offset for each in offsets if each is not None)
 
@@ -172,7 +172,7 @@ def _generation(kafka: Cluster) -> int:
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]
-    group = node.broker.groups.of("g").read(lambda groups: groups.group("g"))
+    group = node.broker.groups.runner_for("g").read(lambda groups: groups.group("g"))
     assert group is not None
     generation: int = group.generation_id
     return generation

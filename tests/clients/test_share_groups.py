@@ -96,7 +96,7 @@ def join(kafka: Cluster) -> Iterator[Callable[[], Sharer]]:
             def reads() -> bool:
                 sharer.poll()
                 found = shares(kafka)
-                loaded = all(live.share is not None for live in found._live.values())
+                loaded = all(live.share is not None for live in found._runners.values())
                 return len(found.sessions) > known and loaded
 
             until(reads, "it does not begin to read")

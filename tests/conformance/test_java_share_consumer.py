@@ -77,7 +77,7 @@ def running(
 
 def _all_read(kafka: Cluster, count: int) -> bool:
     found = shares(kafka)
-    live = list(found._live.values())
+    live = list(found._runners.values())
     loaded = bool(live) and all(each.share is not None for each in live)
     return loaded and len(found.sessions) == count
 
@@ -128,4 +128,4 @@ def test_acknowledged_records_are_not_redelivered_after_a_leader_crash(
 
 
 def _is_done(kafka: Cluster, end: int) -> bool:
-    return all(live.share.start_offset == end for live in shares(kafka)._live.values())
+    return all(live.share.start_offset == end for live in shares(kafka)._runners.values())

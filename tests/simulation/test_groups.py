@@ -183,7 +183,7 @@ def coordinated(s: sim.Simulation) -> GroupCoordinatorRunner | None:
     if leader is None or not s.broker(leader).running:
         return None
     try:
-        return s.cluster._nodes[leader].broker.groups.of("g")
+        return s.cluster._nodes[leader].broker.groups.runner_for("g")
     except MinikafkaError:
         return None
 

@@ -291,7 +291,7 @@ class BrokerStub:
         self._unstarted.append(coroutine)
         return answer
 
-    def keep_going(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
+    def run_until_stopped(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
         """Keep the coroutine for `run_spawned`; its result is not used."""
         self.spawn(coroutine)
 
@@ -386,7 +386,7 @@ class BrokerStub:
         assert partition.leader is not None
         records = [DecodedRecord(0, each, None, b"v", ()) for each in timestamps_ms]
         partition.leader.append(build_batch(records), 1, self.clock.wall_ms())
-        self.replicas.appended(partition, 1)
+        self.replicas.on_appended(partition, 1)
 
     def followed(self, name: str, index: int = 0) -> None:
         """Send a fetch from the log end offset of every follower."""

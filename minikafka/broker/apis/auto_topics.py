@@ -43,18 +43,22 @@ _INTERNAL: Mapping[str, tuple[str, Mapping[str, str]]] = MappingProxyType(
 )
 
 
-async def create_missing(names: Iterable[str], context: RequestContext) -> None:
+async def create_missing_topics(names: Iterable[str], context: RequestContext) -> None:
     """Ask the controller to create topics; ignore its errors.
 
     The client requests the metadata again and sees the result there. If two requests create the
     same topic, the second one fails harmlessly.
     """
     config = context.broker.config
-    brokers = _brokers(context)
-    await request_topics([creatable_topic(name, config, brokers) for name in names], context)
+    brokers = _broker_count(context)
+    await request_topic_creation(
+        [creatable_topic(name, config, brokers) for name in names], context
+    )
 
 
-async def request_topics(topics: Sequence[Shape], context: RequestContext) -> dict[str, str]:
+async def request_topic_creation(
+    topics: Sequence[Shape], context: RequestContext
+) -> dict[str, str]:
     """Ask the controller to create topics; return the refused ones with the reason."""
     broker = context.broker
     version = SERVED[ApiKey.CREATE_TOPICS].max
@@ -73,19 +77,19 @@ async def request_topics(topics: Sequence[Shape], context: RequestContext) -> di
         else:
             response = await forward(broker.services, ApiKey.CREATE_TOPICS, version, request)
     except KafkaError as error:
-        return {str(topic["name"]): _reason(error.code, error.message) for topic in topics}
+        return {str(topic["name"]): _error_text(error.code, error.message) for topic in topics}
     return {
-        each.name: _reason(ErrorCode(int(each.error_code)), each.error_message)
-        for each in response.topics
-        if each.error_code
+        topic.name: _error_text(ErrorCode(int(topic.error_code)), topic.error_message)
+        for topic in response.topics
+        if topic.error_code
     }
 
 
-def _reason(code: ErrorCode, message: str | None) -> str:
+def _error_text(code: ErrorCode, message: str | None) -> str:
     return message or DEFAULT_MESSAGES.get(code, code.name)
 
 
-def _brokers(context: RequestContext) -> int:
+def _broker_count(context: RequestContext) -> int:
     """Return the number of brokers in the cluster, including those that have not registered yet."""
     return max(len(context.broker.image.brokers), len(context.broker.quorum.machine.voters))
 
@@ -103,14 +107,14 @@ def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
         )
     prefix, fixed = _INTERNAL[name]
 
-    def limited(key: str, most: int) -> int:
+    def capped_default(key: str, most: int) -> int:
         return config.get_int(key) if key in config.explicit else min(config.get_int(key), most)
 
-    factor = limited(f"{prefix}.replication.factor", brokers)
+    factor = capped_default(f"{prefix}.replication.factor", brokers)
     configs = dict(fixed)
     if name != OFFSETS_TOPIC:
         # DIVERGENCE(internal-topic-replicas): otherwise a single broker could write nothing.
-        configs["min.insync.replicas"] = str(limited(f"{prefix}.min.isr", factor))
+        configs["min.insync.replicas"] = str(capped_default(f"{prefix}.min.isr", factor))
     configs["segment.bytes"] = str(config.get_int(f"{prefix}.segment.bytes"))
     partitions = config.get_int(f"{prefix}.num.partitions")
     return new_topic_shape(name, partitions, factor, configs.items())

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.broker.apis.permissions import config_refusal
+from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward
 from minikafka.broker.loggers import change_levels
@@ -36,10 +36,14 @@ if TYPE_CHECKING:
     _ConfigsRequest: TypeAlias = AlterConfigsRequest | IncrementalAlterConfigsRequest
 
 
-def configs_refused(request: _ConfigsRequest, error: KafkaError, version: int) -> Shape:
+def configs_error_response(request: _ConfigsRequest, error: KafkaError, version: int) -> Shape:
     """Return a response with the same error for all resources."""
     refusal = ConfigRefusal(error.code, error.message)
-    return {"responses": [_result(each, refusal) for each in _resources(request)]}
+    return {
+        "responses": [
+            _resource_result(resource, refusal) for resource in _parse_resources(request)
+        ]
+    }
 
 
 async def change_configs(
@@ -47,7 +51,7 @@ async def change_configs(
 ) -> Shape:
     """Change configs and return the response, with a result for each resource in their order."""
     replaces = api_key is ApiKey.ALTER_CONFIGS
-    command = AlterConfigs(_resources(request), request.validate_only, replaces)
+    command = AlterConfigs(_parse_resources(request), request.validate_only, replaces)
     broker = context.broker
     # A forwarding broker has already checked that the request names that broker.
     receiver = None if context.from_broker else broker.node_id
@@ -61,21 +65,23 @@ async def change_configs(
         ),
     )
     checked = [
-        (resource, refusal or _own_outcome(resource, context, command.validate_only))
+        (resource, refusal or _handle_locally(resource, context, command.validate_only))
         for resource, refusal in zip(command.resources, checks, strict=True)
     ]
     left = tuple(resource for resource, refusal in checked if refusal is None)
     remaining = AlterConfigs(left, command.validate_only, command.replaces)
-    outcomes = await _decided(remaining, context, api_key) if left else {}
+    outcomes = await _alter_on_controller(remaining, context, api_key) if left else {}
     return {
         "responses": [
-            _result(each, refusal or outcomes[each.resource_type, each.name])
-            for each, refusal in checked
+            _resource_result(
+                resource, refusal or outcomes[resource.resource_type, resource.name]
+            )
+            for resource, refusal in checked
         ]
     }
 
 
-def _result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
+def _resource_result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
     """Return the result of one resource, which has the same fields in both APIs."""
     return {
         "error_code": outcome.error,
@@ -85,11 +91,11 @@ def _result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
     }
 
 
-def _own_outcome(
+def _handle_locally(
     resource: ConfigResource, context: RequestContext, validate_only: bool
 ) -> ConfigRefusal | None:
     """Check the permission, and change levels of loggers; None leaves it to the controller."""
-    refused = config_refusal(
+    refused = config_authorization_error(
         context, Operation.ALTER_CONFIGS, resource.resource_type, resource.name
     )
     if refused is not None:
@@ -104,7 +110,7 @@ def _own_outcome(
     return ConfigRefusal(ErrorCode.NONE, None)
 
 
-async def _decided(
+async def _alter_on_controller(
     command: AlterConfigs, context: RequestContext, api_key: ApiKey
 ) -> dict[tuple[int, str], ConfigRefusal]:
     """Return the controller's outcome by the type and the name of each resource."""
@@ -114,11 +120,11 @@ async def _decided(
             lambda controller, _: controller.alter_configs(command)
         )
         return {
-            (each.resource_type, each.name): ConfigRefusal(each.error, each.message)
-            for each in results
+            (result.resource_type, result.name): ConfigRefusal(result.error, result.message)
+            for result in results
         }
     version = context.api_version
-    request = build_request(api_key, version, _request(command))
+    request = build_request(api_key, version, _controller_request(command))
     answer = await forward(
         broker.services,
         api_key,
@@ -128,42 +134,42 @@ async def _decided(
         is_management=context.client_id == MANAGEMENT_CLIENT,
     )
     return {
-        (each.resource_type, each.resource_name): ConfigRefusal(
-            ErrorCode(each.error_code), each.error_message
+        (result.resource_type, result.resource_name): ConfigRefusal(
+            ErrorCode(result.error_code), result.error_message
         )
-        for each in answer.responses
+        for result in answer.responses
     }
 
 
-def _resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
+def _parse_resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
     return tuple(
         ConfigResource(
-            each.resource_type,
-            each.resource_name,
+            resource.resource_type,
+            resource.resource_name,
             tuple(
                 ConfigOp(c.name, optional(c, "config_operation", OpType.SET), c.value)
-                for c in each.configs
+                for c in resource.configs
             ),
         )
-        for each in request.resources
+        for resource in request.resources
     )
 
 
-def _request(command: AlterConfigs) -> Shape:
+def _controller_request(command: AlterConfigs) -> Shape:
     """Return the request for the controller. AlterConfigs has no field for the operation."""
 
-    def config(op: ConfigOp) -> Shape:
+    def config_shape(op: ConfigOp) -> Shape:
         shape = {"name": op.name, "value": op.value}
         return shape if command.replaces else {**shape, "config_operation": op.op}
 
     return {
         "resources": [
             {
-                "resource_type": each.resource_type,
-                "resource_name": each.name,
-                "configs": [config(op) for op in each.ops],
+                "resource_type": resource.resource_type,
+                "resource_name": resource.name,
+                "configs": [config_shape(op) for op in resource.ops],
             }
-            for each in command.resources
+            for resource in command.resources
         ],
         "validate_only": command.validate_only,
     }

@@ -91,15 +91,15 @@ class Dispatcher:
             if self._links is not None and not (from_broker or arrived):
                 if connection.client_id is None:
                     connection.client_id = header.client_id or ""
-                    self._links.meet(connection.client_id)
+                    self._links.register_client(connection.client_id)
                 if self._links.has_client_links:
-                    self._pass_link(self._links, frame, connection, slot, listener)
+                    self._delay_on_client_link(self._links, frame, connection, slot, listener)
                     return
             key = header.api_key
             version = header.api_version
             served = _EVERY_VERSION if from_broker else self._release.served
             if version not in served.get(key, ()):
-                self._unserved(header, frame, slot)
+                self._reject_unsupported_version(header, frame, slot)
                 return
             registration = REGISTERED[key]
             request = decode_request(key, version, frame, header.body_position)
@@ -121,15 +121,15 @@ class Dispatcher:
         )
         client_frame = None if from_broker else frame
         if client_frame is not None and self._traffic.rules is not None:
-            faulty = self._faulty(registration, request, context, connection)
+            faulty = self._match_fault_rules(registration, request, context, connection)
             if faulty is not None:
-                self._run_faulty(faulty, header, client_frame, slot)
+                self._run_with_faults(faulty, header, client_frame, slot)
                 return
-        result = self._run(registration, request, context)
+        result = self._run_handler(registration, request, context)
         if isinstance(result, Deferred):
             self._answer_later(header, request, result, connection, slot, client_frame)
         else:
-            self._send(header, request, result, slot, client_frame)
+            self._send_response(header, request, result, slot, client_frame)
 
     def _answer_later(
         self,
@@ -149,14 +149,14 @@ class Dispatcher:
         if mutes:
             connection.mute()
 
-        def finish(done: Deferred[Any]) -> None:
-            self._answer(header, request, done, slot, client_frame)
+        def on_handler_done(done: Deferred[Any]) -> None:
+            self._respond_or_close(header, request, done, slot, client_frame)
             if mutes:
                 connection.unmute()
 
-        result.on_done(finish)
+        result.on_done(on_handler_done)
 
-    def _pass_link(
+    def _delay_on_client_link(
         self,
         links: LinkTable,
         frame: memoryview,
@@ -166,7 +166,7 @@ class Dispatcher:
     ) -> None:
         """Handle a frame when it has passed the link from its client."""
 
-        def arrive() -> None:
+        def on_arrival() -> None:
             if not slot.closed:
                 self.on_frame(frame, connection, slot, listener=listener, arrived=True)
 
@@ -175,7 +175,7 @@ class Dispatcher:
             connection.client_id,
             self._broker.node_id,
             connection.when_unmuted,
-            arrive,
+            on_arrival,
             size=len(frame),
         )
 
@@ -201,19 +201,19 @@ class Dispatcher:
         context = RequestContext(self._broker, version, client_id, 0, now_ms, from_broker)
         registration = REGISTERED[api_key]
         if from_broker or client_id == MANAGEMENT_CLIENT:
-            return self._call(registration, request, context)
-        return self._call_of_client(registration, request, context)
+            return self._call_handler(registration, request, context)
+        return self._call_for_client(registration, request, context)
 
-    def _call(
+    def _call_handler(
         self, registration: Registration, request: Any, context: RequestContext
     ) -> Deferred[Any]:
         """Run a request that came as an object."""
         api_key = registration.key
         version = context.api_version
         from_broker = context.from_broker
-        result = self._run(registration, request, context)
+        result = self._run_handler(registration, request, context)
         if self._broker.observer is not None:
-            result = self._observed(api_key, version, request, result, from_broker)
+            result = self._notify_observer(api_key, version, request, result, from_broker)
         waits = isinstance(result, Deferred)
         if waits and api_key in _HAND_WRITTEN and not result.done:
             # A waiting produce or fetch is never refused as a whole, and needs no conversion.
@@ -221,35 +221,35 @@ class Dispatcher:
             return waiting
         answer: Deferred[Any] = Deferred()
         if not waits:
-            answer.set(as_object(api_key, version, result))
+            answer.set(to_response_object(api_key, version, result))
             return answer
 
-        def finish(done: Deferred[Any]) -> None:
+        def on_handler_done(done: Deferred[Any]) -> None:
             try:
-                value = self._result(registration, request, version, done)
+                value = self._result_or_error_response(registration, request, version, done)
             except Exception as error:
                 # `on_error` fails, too, if the request object is malformed.
                 answer.fail(error)
                 return
-            answer.set(as_object(api_key, version, value))
+            answer.set(to_response_object(api_key, version, value))
 
-        result.on_done(finish)
+        result.on_done(on_handler_done)
         return answer
 
-    def _call_of_client(
+    def _call_for_client(
         self, registration: Registration, request: Any, context: RequestContext
     ) -> Deferred[Any]:
         """Answer a request that a client in this process sent as an object."""
         header = RequestHeader(registration.key, context.api_version, 0, context.client_id, 0)
-        faulty = self._faulty(registration, request, context, None)
+        faulty = self._match_fault_rules(registration, request, context, None)
         if faulty is None:
-            answer = self._call(registration, request, context)
+            answer = self._call_handler(registration, request, context)
         else:
             answer = self._get_injector().run(faulty)
         faults = () if faulty is None else faulty.injection.faults
         later: Deferred[Any] = Deferred()
 
-        def record(done: Deferred[Any]) -> None:
+        def record_in_journal(done: Deferred[Any]) -> None:
             journal = self._traffic.journal
             broker = self._broker.node_id
             try:
@@ -261,7 +261,7 @@ class Dispatcher:
             journal.add_call(broker, header, request, response, faults)
             later.set(response)
 
-        answer.on_done(record)
+        answer.on_done(record_in_journal)
         return later
 
     def _get_injector(self) -> FaultInjector:
@@ -270,17 +270,19 @@ class Dispatcher:
             from minikafka.broker.apis.fault_injection import FaultInjector
 
             assert self._traffic.rules is not None
-            self._injector = FaultInjector(self._broker, self._traffic.rules, self._answer_of)
+            self._injector = FaultInjector(
+                self._broker, self._traffic.rules, self._run_without_faults
+            )
         return self._injector
 
-    def _faulty(
+    def _match_fault_rules(
         self,
         registration: Registration,
         request: Any,
         context: RequestContext,
         connection: Connection | None,
     ) -> FaultyRequest | None:
-        """Return a request with the faults that it meets, or None if no rule fires."""
+        """Return the request with the faults to inject, or None if no rule fires."""
         if self._traffic.rules is None or not self._traffic.rules.active:
             return None
         from minikafka.broker.apis.fault_injection import FaultyRequest
@@ -290,7 +292,7 @@ class Dispatcher:
             return None
         return FaultyRequest(injection, registration, request, context, connection)
 
-    def _run_faulty(
+    def _run_with_faults(
         self, faulty: FaultyRequest, header: RequestHeader, frame: memoryview, slot: Slot
     ) -> None:
         """Answer a request from a socket as the fault rules decide."""
@@ -299,7 +301,7 @@ class Dispatcher:
         journal = self._traffic.journal
         broker = self._broker.node_id
 
-        def finish(done: Deferred[Any]) -> None:
+        def on_handler_done(done: Deferred[Any]) -> None:
             try:
                 response = done.result()
             except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
@@ -308,37 +310,37 @@ class Dispatcher:
                 journal.add_close(broker, header, str(error))
                 slot.hang_up(str(error))
                 return
-            self._reply(header, request, response, slot, frame, faults)
+            self._write_response(header, request, response, slot, frame, faults)
 
-        self._get_injector().run(faulty).on_done(finish)
+        self._get_injector().run(faulty).on_done(on_handler_done)
 
-    def _answer_of(self, faulty: FaultyRequest) -> Deferred[Any]:
+    def _run_without_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request; the value is its response object, or None for a request without one."""
         answer: Deferred[Any] = Deferred()
         registration = faulty.registration
         request = faulty.request
         version = faulty.context.api_version
 
-        def finish(done: Deferred[Any]) -> None:
+        def on_handler_done(done: Deferred[Any]) -> None:
             try:
-                value = self._result(registration, request, version, done)
+                value = self._result_or_error_response(registration, request, version, done)
             except (KafkaError, CloseConnection) as error:
                 answer.fail(error)
                 return
             observer = self._broker.observer
-            if observer is not None and faulty.keeps_answer:
+            if observer is not None and faulty.delivers_real_response:
                 observer.answered(registration.key, version, request, value, False)
-            answer.set(as_object(registration.key, version, value))
+            answer.set(to_response_object(registration.key, version, value))
 
-        result = self._run(registration, request, faulty.context)
+        result = self._run_handler(registration, request, faulty.context)
         if not isinstance(result, Deferred):
             value = result
             result = Deferred()
             result.set(value)
-        result.on_done(finish)
+        result.on_done(on_handler_done)
         return answer
 
-    def _observed(
+    def _notify_observer(
         self, api_key: int, version: int, request: Any, result: Any, from_broker: bool
     ) -> Any:
         """Return the value of `result` unchanged, after passing it to the observer."""
@@ -361,7 +363,9 @@ class Dispatcher:
         result.on_done(observe)
         return later
 
-    def _run(self, registration: Registration, request: Any, context: RequestContext) -> Any:
+    def _run_handler(
+        self, registration: Registration, request: Any, context: RequestContext
+    ) -> Any:
         """Return the handler's value or a `Deferred` of it; an error is a failed `Deferred`."""
         try:
             if registration.controller and not self._broker.is_controller:
@@ -388,7 +392,7 @@ class Dispatcher:
             failed.fail(error)
             return failed
 
-    def _answer(
+    def _respond_or_close(
         self,
         header: RequestHeader,
         request: Any,
@@ -398,7 +402,9 @@ class Dispatcher:
     ) -> None:
         registration = REGISTERED[header.api_key]
         try:
-            value = self._result(registration, request, header.api_version, done)
+            value = self._result_or_error_response(
+                registration, request, header.api_version, done
+            )
         except (KafkaError, CloseConnection) as error:
             logger.debug("closing a connection: %s", error)
             if client_frame is not None:
@@ -408,9 +414,9 @@ class Dispatcher:
                 journal.add_close(broker, header, str(error) or "the broker stops")
             slot.close(str(error))
             return
-        self._send(header, request, value, slot, client_frame)
+        self._send_response(header, request, value, slot, client_frame)
 
-    def _result(
+    def _result_or_error_response(
         self, registration: Registration, request: Any, version: int, done: Deferred[Any]
     ) -> Any:
         """Return the handler's value or its error response; raise if the API has none."""
@@ -434,7 +440,7 @@ class Dispatcher:
             raise refusal
         return registration.on_error(request, refusal, version)
 
-    def _send(
+    def _send_response(
         self,
         header: RequestHeader,
         request: Any,
@@ -453,9 +459,9 @@ class Dispatcher:
         if observer is not None:
             from_broker = client_frame is None
             observer.answered(header.api_key, header.api_version, request, value, from_broker)
-        self._reply(header, request, value, slot, client_frame)
+        self._write_response(header, request, value, slot, client_frame)
 
-    def _reply(
+    def _write_response(
         self,
         header: RequestHeader,
         request: Any,
@@ -471,7 +477,7 @@ class Dispatcher:
         else:
             key = header.api_key
             version = header.api_version
-            response = as_object(key, version, value)
+            response = to_response_object(key, version, value)
             buffers = encode_response(key, version, header.correlation_id, response)
         links = self._links
         if links is not None and links.has_client_links and client_frame is not None:
@@ -485,10 +491,14 @@ class Dispatcher:
                 self._broker.node_id, header, client_frame, request, buffers, response, faults
             )
 
-    def _unserved(self, header: RequestHeader, frame: memoryview, slot: Slot) -> None:
+    def _reject_unsupported_version(
+        self, header: RequestHeader, frame: memoryview, slot: Slot
+    ) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
         if header.api_key != ApiKey.API_VERSIONS:
-            reason, other = _not_served(header.api_key, header.api_version, self._release)
+            reason, other = _describe_unsupported_version(
+                header.api_key, header.api_version, self._release
+            )
             if other is not None:
                 self._traffic.journal.add_unserved(reason, other)
                 reason += f'; use another release of the client, or version="{other}"'
@@ -501,7 +511,9 @@ class Dispatcher:
         slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
 
 
-def _not_served(key: int, version: int, release: Release) -> tuple[str, str | None]:
+def _describe_unsupported_version(
+    key: int, version: int, release: Release
+) -> tuple[str, str | None]:
     """Describe a request that a release does not serve, and name a release that serves it."""
     served = release.served.get(key)
     has = f"v{served[0]} to v{served[-1]}" if served else "no version of it for clients"
@@ -512,7 +524,7 @@ def _not_served(key: int, version: int, release: Release) -> tuple[str, str | No
     return text, next(others, None)
 
 
-def as_object(api_key: int, version: int, value: Any) -> Any:
+def to_response_object(api_key: int, version: int, value: Any) -> Any:
     """Convert a handler's value to the response object that a decoding client would get."""
     if api_key not in _HAND_WRITTEN and isinstance(value, Mapping):
         return build_response(api_key, version, value)

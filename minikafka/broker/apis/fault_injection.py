@@ -1,4 +1,4 @@
-"""Carries out the fault rules that a client's request meets.
+"""Applies the fault rules that match a client's request.
 
 Rules of this file
     An error without `after` prevents the effect of the request: the handler gets the request
@@ -22,12 +22,12 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import Alarm, Condition, wait_for
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, Injection, PartError
-from minikafka.broker.requests.request_parts import Part, parts_of, without
+from minikafka.broker.requests.request_parts import Part, parts_of, remove_parts
 from minikafka.broker.requests.response_errors import (
     INJECTED,
-    errors_for,
-    has_place_for,
-    merged,
+    build_error_response,
+    has_error_field_for,
+    merge_errors,
 )
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -55,7 +55,7 @@ _HELD_MS = 10 * 365 * 86_400_000
 
 @dataclass(frozen=True, slots=True)
 class FaultyRequest:
-    """A request that meets fault rules.
+    """A request that matches fault rules.
 
     Attributes:
         connection: None if the client is in this process.
@@ -73,7 +73,7 @@ class FaultyRequest:
         return self.registration.key
 
     @property
-    def keeps_answer(self) -> bool:
+    def delivers_real_response(self) -> bool:
         """True if the client gets the broker's own answer, perhaps late."""
         gone = self.connection is not None and self.connection.closed
         return not self.injection.errors and self.injection.dropped is None and not gone
@@ -98,20 +98,20 @@ class FaultInjector:
     def decide(self, key: ApiKey, request: Any, client_id: str | None) -> Injection | None:
         """Return what the rules do to a request, or None if no rule fires."""
         return self._rules.decide(
-            key, self._broker.node_id, client_id, lambda: self._parts(key, request)
+            key, self._broker.node_id, client_id, lambda: self._request_parts(key, request)
         )
 
-    def _parts(self, key: ApiKey, request: Any) -> Sequence[Part]:
+    def _request_parts(self, key: ApiKey, request: Any) -> Sequence[Part]:
         """Return the parts of a request, with the names and ids of topics that exist."""
-        found = dict.fromkeys(map(self._resolved, parts_of(request)))
+        parts = dict.fromkeys(map(self._resolve_topic, parts_of(request)))
         if key == ApiKey.FETCH:
             session = self._broker.fetch_sessions.peek(request.session_id)
             for target in () if session is None else session.targets.values():
                 part = Part(None, None, target.topic, target.topic_id, target.index)
-                found[self._resolved(part)] = None
-        return tuple(found)
+                parts[self._resolve_topic(part)] = None
+        return tuple(parts)
 
-    def _resolved(self, part: Part) -> Part:
+    def _resolve_topic(self, part: Part) -> Part:
         image = self._broker.image
         if part.topic is None and part.topic_id is not None:
             return part._replace(topic=image.topic_names.get(part.topic_id))
@@ -128,20 +128,24 @@ class FaultInjector:
         if connection is not None:
             connection.mute()
         answer = (
-            self._broker.work.spawn(self._slowly(faulty)) if waits else self._effect(faulty)
+            self._broker.work.spawn(self._run_with_delays(faulty))
+            if waits
+            else self._run_and_inject(faulty)
         )
         if connection is None or injection.dropped:
             return answer
-        return self._unmuting(answer, faulty)
+        return self._unmute_after_response(answer, faulty)
 
-    def _unmuting(self, answer: Deferred[Any], faulty: FaultyRequest) -> Deferred[Any]:
-        """Return the same value; the connection continues after the response, or later."""
+    def _unmute_after_response(
+        self, answer: Deferred[Any], faulty: FaultyRequest
+    ) -> Deferred[Any]:
+        """Pass the response on, and unmute the connection after any throttle time."""
         later: Deferred[Any] = Deferred()
         throttle_s = faulty.injection.throttle_s
         connection = faulty.connection
         assert connection is not None
 
-        def pass_on(done: Deferred[Any]) -> None:
+        def respond_and_unmute(done: Deferred[Any]) -> None:
             try:
                 value = done.result()
             except BaseException as error:  # noqa: BLE001 - passed on to the listener
@@ -155,93 +159,99 @@ class FaultInjector:
             else:
                 connection.unmute()
 
-        answer.on_done(pass_on)
+        answer.on_done(respond_and_unmute)
         return later
 
-    async def _slowly(self, faulty: FaultyRequest) -> Any:
-        await self._wait(faulty.injection, after=False)
-        for fault in faulty.injection.holding(after=False):
+    async def _run_with_delays(self, faulty: FaultyRequest) -> Any:
+        await self._wait_for_delays_and_holds(faulty.injection, after=False)
+        for fault in faulty.injection.hold_faults(after=False):
             if fault.drops_held:
                 faulty.injection.dropped = fault.rule
         now_ms = self._broker.clock.monotonic_ms()
         late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
-        value = await wait_for(self._effect(late))
-        await self._wait(faulty.injection, after=True)
+        value = await wait_for(self._run_and_inject(late))
+        await self._wait_for_delays_and_holds(faulty.injection, after=True)
         return value
 
-    async def _wait(self, injection: Injection, *, after: bool) -> None:
+    async def _wait_for_delays_and_holds(self, injection: Injection, *, after: bool) -> None:
         delay_s = injection.delay_s(after=after)
         if delay_s:
             await self._broker.purgatory.pause(round(delay_s * 1000))
-        for fault in injection.holding(after=after):
-            await wait_for(self._released(fault))
+        for fault in injection.hold_faults(after=after):
+            await wait_for(self._wait_for_release(fault))
 
-    def _released(self, fault: ActiveFault) -> Deferred[bool]:
+    def _wait_for_release(self, fault: ActiveFault) -> Deferred[bool]:
         """Return a value that is set at the end of a hold."""
         condition = Condition(fault)
         fault.on_release.append(condition.wake)
         deadline_ms = self._broker.clock.monotonic_ms() + _HELD_MS
         return self._broker.purgatory.wait(lambda: fault.released, (condition,), deadline_ms)
 
-    def _effect(self, faulty: FaultyRequest) -> Deferred[Any]:
+    def _run_and_inject(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request as far as the rules let it, and write their errors into the response."""
         injection = faulty.injection
         version = faulty.context.api_version
         dropped = injection.dropped
         if dropped is not None and not dropped.after:
-            return _closing(dropped)
-        whole = next((e for e in injection.errors if _is_whole(e, faulty.key, version)), None)
+            return _close_connection(dropped)
+        whole = next(
+            (e for e in injection.errors if _fails_whole_request(e, faulty.key, version)), None
+        )
         if whole is not None and not whole.rule.after:
-            return _refusal(whole, faulty)
+            return _error_response(whole, faulty)
         if whole is None and injection.errors:
-            answer = self._in_parts(faulty)
+            answer = self._run_with_partial_errors(faulty)
         else:
             answer = self._answer(faulty)
 
-        def finish(response: Any) -> Any:
+        def apply_to_response(response: Any) -> Any:
             if dropped is not None:
                 raise CloseConnection(str(dropped))
             if whole is not None:
-                return _refusal(whole, faulty).result()
+                return _error_response(whole, faulty).result()
             if injection.throttle_s:
                 return with_throttle_ms(response, round(injection.throttle_s * 1000))
             return response
 
-        return map_deferred(answer, finish)
+        return map_deferred(answer, apply_to_response)
 
-    def _in_parts(self, faulty: FaultyRequest) -> Deferred[Any]:
+    def _run_with_partial_errors(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request without the parts that fail, and add their errors to the response."""
         key = faulty.key
         version = faulty.context.api_version
         request = faulty.request
         errors = faulty.injection.errors
-        everything = self._parts(key, request)
+        everything = self._request_parts(key, request)
         failing = [
             (error, everything if error.parts is None else error.parts) for error in errors
         ]
-        rest, left = self._rest(faulty, failing)
+        rest, left = self._remove_failing_parts(faulty, failing)
 
-        def add(response: Any) -> Any:
+        def add_errors(response: Any) -> Any:
             if response is None:
                 raise CloseConnection("a batch with acks=0 was rejected")
             for error, parts in failing:
                 if error.open_ended or not everything:
                     parts = [part for part in parts_of(response) if error.rule.wants(part)]
-                placed = dict.fromkeys(_placed(error, key, version, part) for part in parts)
-                wrong = errors_for(key, version, tuple(placed), error.code)
-                response = merged(response, wrong)
+                placed = dict.fromkeys(
+                    _error_scope(error, key, version, part) for part in parts
+                )
+                wrong = build_error_response(key, version, tuple(placed), error.code)
+                response = merge_errors(response, wrong)
                 if key == ApiKey.FETCH:
-                    self._offer_again(response.session_id, parts)
+                    self._mark_for_resend(response.session_id, parts)
             return response
 
         if left:
-            return map_deferred(self._answer(replace(faulty, request=rest)), add)
+            return map_deferred(self._answer(replace(faulty, request=rest)), add_errors)
         answer: Deferred[Any] = Deferred()
         unanswered = key == ApiKey.PRODUCE and request.acks == 0
-        answer.set(None if unanswered else errors_for(key, version, (), ErrorCode.NONE))
-        return map_deferred(answer, add)
+        answer.set(
+            None if unanswered else build_error_response(key, version, (), ErrorCode.NONE)
+        )
+        return map_deferred(answer, add_errors)
 
-    def _rest(
+    def _remove_failing_parts(
         self, faulty: FaultyRequest, failing: Sequence[tuple[PartError, Sequence[Part]]]
     ) -> tuple[Any, bool]:
         """Return the request to run, and False if nothing is left of it."""
@@ -258,10 +268,10 @@ class FaultInjector:
         if not gone or (key == ApiKey.METADATA and faulty.context.api_version == 0):
             # Version 0 of Metadata returns all topics if the request names none.
             return request, True
-        rest, left = without(request, lambda part: self._resolved(part) in gone)
+        rest, left = remove_parts(request, lambda part: self._resolve_topic(part) in gone)
         return rest, left or key == ApiKey.METADATA
 
-    def _offer_again(self, session_id: int, parts: Collection[Part]) -> None:
+    def _mark_for_resend(self, session_id: int, parts: Collection[Part]) -> None:
         """Let a fetch session read partitions again whose records an error has replaced."""
         session = self._broker.fetch_sessions.peek(session_id)
         if session is None:
@@ -276,25 +286,25 @@ class FaultInjector:
                 session.dirty[key] = target
 
 
-def _is_whole(error: PartError, key: ApiKey, version: int) -> bool:
+def _fails_whole_request(error: PartError, key: ApiKey, version: int) -> bool:
     """Return True if the response has one error for the whole request."""
     if error.parts is None:
         return key not in _ALWAYS_IN_PARTS or error.code in _WHOLE_ERRORS
-    return not error.open_ended and not has_place_for(key, version, error.parts)
+    return not error.open_ended and not has_error_field_for(key, version, error.parts)
 
 
-def _closing(rule: FaultRule) -> Deferred[Any]:
+def _close_connection(rule: FaultRule) -> Deferred[Any]:
     answer: Deferred[Any] = Deferred()
     answer.fail(CloseConnection(str(rule)))
     return answer
 
 
-def _refusal(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
+def _error_response(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     """Return the API's own response to a request that fails as a whole."""
     on_error = faulty.registration.on_error
     version = faulty.context.api_version
     if on_error is None:
-        return _closing(error.rule)
+        return _close_connection(error.rule)
     refused = on_error(faulty.request, KafkaError(error.code, INJECTED), version)
     answer: Deferred[Any] = Deferred()
     is_shape = isinstance(refused, Mapping)
@@ -302,12 +312,12 @@ def _refusal(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     return answer
 
 
-def _placed(error: PartError, key: ApiKey, version: int, part: Part) -> Part:
+def _error_scope(error: PartError, key: ApiKey, version: int, part: Part) -> Part:
     """Return the topic or group of a partition if the rule fails it as a whole."""
     rule = error.rule
     if key in _WITH_TOPIC_ERRORS and rule.partition is None:
         return part._replace(partition=None)
     if not rule.names_place and (part.group is not None or part.transactional_id is not None):
         outer = Part(part.group, part.transactional_id)
-        return outer if has_place_for(key, version, (outer,)) else part
+        return outer if has_error_field_for(key, version, (outer,)) else part
     return part

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 from minikafka.broker.apis.permissions import (
     NOT_ASKED,
+    authorized_operations_field,
     check_permission,
-    refused_topics,
-    shown_operations,
+    unauthorized_topics,
 )
 from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
@@ -47,7 +47,7 @@ def check_group_id(group_id: str) -> None:
         raise KafkaError(ErrorCode.INVALID_GROUP_ID)
 
 
-def check_description(context: RequestContext, group_id: str) -> None:
+def check_can_describe_group(context: RequestContext, group_id: str) -> None:
     """Raise KafkaError if the client may not describe the group, or if the id is empty."""
     check_permission(context, Operation.DESCRIBE, ResourceType.GROUP, group_id)
     check_group_id(group_id)
@@ -55,13 +55,13 @@ def check_description(context: RequestContext, group_id: str) -> None:
 
 def check_subscription(context: RequestContext, names: Iterable[str] | None) -> None:
     """Raise KafkaError if the client may not describe a topic that it subscribes to."""
-    if refused_topics(context, Operation.DESCRIBE, names or ()):
+    if unauthorized_topics(context, Operation.DESCRIBE, names or ()):
         # Kafka sends no message here.
         raise KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
 def topic_filter(context: RequestContext) -> Callable[[str], bool] | None:
-    """Return whether the client may describe a topic, or None without an authorizer."""
+    """Return a predicate for topics that the client may describe; None allows all topics."""
     if context.authorizer is None:
         return None
     return partial(context.may, Operation.DESCRIBE, ResourceType.TOPIC)
@@ -78,12 +78,12 @@ def check_protocol(context: RequestContext, name: str) -> None:
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
 
 
-def note_member(context: RequestContext, group_id: str, member_id: str) -> None:
-    """Store that the client of this member is connected, for advances of the clock."""
-    context.broker.groups.connected.note(group_id, member_id, context.connection_id)
+def track_member_connection(context: RequestContext, group_id: str, member_id: str) -> None:
+    """Record that a member is connected, so that `clock.advance` keeps its session alive."""
+    context.broker.groups.connected.track(group_id, member_id, context.connection_id)
 
 
-def shown_host(context: RequestContext) -> str:
+def format_client_host(context: RequestContext) -> str:
     """Return a client's address as Java prints it: with a slash after the empty host name."""
     return f"/{context.client_host}"
 
@@ -120,16 +120,16 @@ def heartbeat_shape(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAnswer) -> S
 def respond_on_failure(
     written: Deferred[None], answer: Deferred[T], failed: Callable[[ErrorCode], T]
 ) -> None:
-    """Settle a pending `answer` with an error if the write to the log fails."""
+    """Complete a pending `answer` with an error if the write to the log fails."""
 
-    def check(done: Deferred[None]) -> None:
+    def on_written(done: Deferred[None]) -> None:
         try:
             done.result()
         except KafkaError as error:
             if not answer.done:
                 answer.set(failed(error.code))
 
-    written.on_done(check)
+    written.on_done(on_written)
 
 
 # --- consumer groups and share groups -----------------------------------------------------
@@ -148,16 +148,16 @@ def describe_groups(
         member_fields: returns the fields that only members of this type have, from the group, the
             member and the metadata.
     """
-    asked = request.include_authorized_operations
+    includes_operations = request.include_authorized_operations
     image = context.broker.image
 
-    def described(group_id: str) -> Shape:
+    def describe_group(group_id: str) -> Shape:
         try:
-            check_description(context, group_id)
-            runner = context.broker.groups.of(group_id)
+            check_can_describe_group(context, group_id)
+            runner = context.broker.groups.runner_for(group_id)
             group, assignor = runner.read(lambda coordinator: describe(coordinator, group_id))
         except KafkaError as error:
-            return _refused(group_id, error)
+            return _group_error(group_id, error)
         members = [
             {
                 "member_id": member.member_id,
@@ -166,7 +166,7 @@ def describe_groups(
                 "client_id": member.client_id,
                 "client_host": member.client_host,
                 "subscribed_topic_names": member.topic_names,
-                "assignment": assigned_topics(_held(member), image),
+                "assignment": assigned_topics(_owned_partitions(member), image),
                 **member_fields(group, member, image),
             }
             for member in group.members.values()
@@ -179,35 +179,35 @@ def describe_groups(
             "assignment_epoch": group.assignment_epoch,
             "assignor_name": assignor,
             "members": members,
-            "authorized_operations": shown_operations(
-                context, ResourceType.GROUP, group_id, asked=asked
+            "authorized_operations": authorized_operations_field(
+                context, ResourceType.GROUP, group_id, is_requested=includes_operations
             ),
         }
 
-    groups = [described(group_id) for group_id in request.group_ids]
+    groups = [describe_group(group_id) for group_id in request.group_ids]
     if context.authorizer is not None:
-        groups = [_if_permitted(group, context) for group in groups]
+        groups = [_hide_if_unauthorized(group, context) for group in groups]
     return {"groups": groups}
 
 
-def _if_permitted(group: Any, context: RequestContext) -> Shape:
+def _hide_if_unauthorized(group: Any, context: RequestContext) -> Shape:
     """Return a group, or an error if a member has a topic that the client may not describe."""
     names = [
-        each["topic_name"]
+        topic["topic_name"]
         for member in group["members"]
         for name in ("assignment", "target_assignment")
-        for each in member.get(name, {"topic_partitions": ()})["topic_partitions"]
+        for topic in member.get(name, {"topic_partitions": ()})["topic_partitions"]
     ]
-    if not refused_topics(context, Operation.DESCRIBE, names):
+    if not unauthorized_topics(context, Operation.DESCRIBE, names):
         return group  # type: ignore[no-any-return]
     error = KafkaError(
         ErrorCode.TOPIC_AUTHORIZATION_FAILED,
         "The group has described topic(s) that the client is not authorized to describe.",
     )
-    return _refused(group["group_id"], error)
+    return _group_error(group["group_id"], error)
 
 
-def _held(member: ConsumerMember | ShareMember) -> Partitions:
+def _owned_partitions(member: ConsumerMember | ShareMember) -> Partitions:
     """Return the partitions of a member; those that it must revoke come last."""
     revoked = member.pending_revocation if isinstance(member, ConsumerMember) else {}
     if not revoked:
@@ -218,12 +218,14 @@ def _held(member: ConsumerMember | ShareMember) -> Partitions:
     }
 
 
-def describe_refused(request: _DescribeRequest, error: KafkaError, version: int) -> Shape:
+def describe_error_response(
+    request: _DescribeRequest, error: KafkaError, version: int
+) -> Shape:
     """Return a response of `describe_groups` in which each group has this error."""
-    return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
+    return {"groups": [_group_error(group_id, error) for group_id in request.group_ids]}
 
 
-def _refused(group_id: str, error: KafkaError) -> Shape:
+def _group_error(group_id: str, error: KafkaError) -> Shape:
     return {
         **error_fields(error),
         "group_id": group_id,

@@ -28,12 +28,12 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.produce_transactions import (
     Refusals,
-    has_transactional,
-    transactions_asked,
-    verified_transactions,
+    begin_verifications,
+    has_transactional_batch,
+    verify_transactions,
 )
 from minikafka.broker.apis.registry import CloseConnection, api
 from minikafka.broker.context import RequestContext
@@ -83,7 +83,7 @@ _Answer: TypeAlias = (
 """The value is None if the client wants no response."""
 
 
-class _Awaited:
+class _PendingAck:
     """An appended batch that the ISR does not have yet."""
 
     __slots__ = ("leader", "partition", "required_offset", "result")
@@ -122,7 +122,7 @@ class _DelayedProduce(Delayed):
 
     __slots__ = ("_awaited", "answer", "response")
 
-    def __init__(self, awaited: list[_Awaited], response: ProduceResponse) -> None:
+    def __init__(self, awaited: list[_PendingAck], response: ProduceResponse) -> None:
         super().__init__()
         self._awaited = awaited
         self.response = response
@@ -141,13 +141,16 @@ class _DelayedProduce(Delayed):
         self.answer.set(self.response)
 
 
-def _produce_permitted(request: ProduceRequest, context: RequestContext) -> _Answer:
+def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> _Answer:
     """Append to the topics to which the client may write."""
     name = request.transactional_id
-    if has_transactional(request) and not (
+    if has_transactional_batch(request) and not (
         name is not None and context.may(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, name)
     ):
-        return _refused(request, KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED))
+        return _reject_request(
+            request, KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+        )
+    # Without an authorizer, `produce` does not call this function again.
     checked = replace(context, authorizer=None)
     permitted: list[ProduceTopic] = []
     refused: list[ProduceTopic] = []
@@ -158,43 +161,49 @@ def _produce_permitted(request: ProduceRequest, context: RequestContext) -> _Ans
     if not refused:
         return produce(request, checked)
 
-    def complete(response: ProduceResponse | None) -> ProduceResponse:
+    def add_unauthorized_topics(response: ProduceResponse | None) -> ProduceResponse:
         error = KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-        rest = _refused(replace(request, topics=refused), error)
+        rest = _reject_request(replace(request, topics=refused), error)
         assert response is not None
         response.topics += rest.topics
         return response
 
     answer: Any = produce(replace(request, topics=permitted), checked)
-    return map_deferred(answer, complete) if isinstance(answer, Deferred) else complete(answer)
+    return (
+        map_deferred(answer, add_unauthorized_topics)
+        if isinstance(answer, Deferred)
+        else add_unauthorized_topics(answer)
+    )
 
 
 @api(ApiKey.PRODUCE)
 def produce(request: ProduceRequest, context: RequestContext) -> _Answer:
     """Append each partition's batch; respond as `acks` requires."""
     if context.authorizer is not None:
-        return _produce_permitted(request, context)
+        return _authorize_and_produce(request, context)
     if context.api_version < PRODUCE_WITH_BATCHES:
-        from minikafka.broker.apis.old_formats import convert_produced
+        from minikafka.broker.apis.old_formats import up_convert_request
 
-        convert_produced(request)
+        up_convert_request(request)
     transactional_id = request.transactional_id
     if transactional_id is None:
-        if has_transactional(request):
+        if has_transactional_batch(request):
             error = KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-            return _refused(request, error)
+            return _reject_request(request, error)
         return _produce(request, context, {})
     try:
-        asked = transactions_asked(request, context)
+        to_verify = begin_verifications(request, context)
     except KafkaError as error:
-        return _refused(request, error)
-    if asked or context.broker.verifier.is_under_way(transactional_id):
-        place = context.broker.verifier.enter(transactional_id)
-        return context.broker.work.spawn(_in_turn(request, context, asked, *place))
+        return _reject_request(request, error)
+    if to_verify or context.broker.verifier.has_pending_batch(transactional_id):
+        earlier, own_turn = context.broker.verifier.join_queue(transactional_id)
+        return context.broker.work.spawn(
+            _verify_and_produce(request, context, to_verify, earlier, own_turn)
+        )
     return _produce(request, context, {})
 
 
-def _refused(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
+def _reject_request(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
     """Refuse a whole request."""
     if request.acks == 0:
         raise CloseConnection("a request with acks=0 was rejected")
@@ -204,8 +213,10 @@ def _refused(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
                 topic.name,
                 topic.topic_id,
                 [
-                    ProducePartitionResult(asked.index, error.code, error_message=error.message)
-                    for asked in topic.partitions
+                    ProducePartitionResult(
+                        partition_data.index, error.code, error_message=error.message
+                    )
+                    for partition_data in topic.partitions
                 ],
             )
             for topic in request.topics
@@ -213,21 +224,21 @@ def _refused(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
     )
 
 
-async def _in_turn(
+async def _verify_and_produce(
     request: ProduceRequest,
     context: RequestContext,
-    asked: Sequence[Unverified],
+    to_verify: Sequence[Unverified],
     earlier: Deferred[None] | None,
-    mine: Deferred[None],
+    own_turn: Deferred[None],
 ) -> ProduceResponse | None:
     """Append the batches that the coordinator has verified, after the producer's earlier requests."""
     transactional_id = request.transactional_id
     assert transactional_id is not None
     try:
-        refusals = await verified_transactions(request, context, asked, earlier)
+        refusals = await verify_transactions(request, context, to_verify, earlier)
         answer = _produce(request, context, refusals)
     finally:
-        context.broker.verifier.leave(transactional_id, mine)
+        context.broker.verifier.leave_queue(transactional_id, own_turn)
     if isinstance(answer, Deferred):
         response: ProduceResponse = await wait_for(answer)
         return response
@@ -238,25 +249,25 @@ def _produce(
     request: ProduceRequest, context: RequestContext, refusals: Refusals
 ) -> ProduceResponse | Deferred[ProduceResponse] | None:
     response = ProduceResponse(topics=[])
-    awaited: list[_Awaited] = []
+    awaited: list[_PendingAck] = []
     refused = False
     topics = request.topics
     if len(topics) != 1 or len(topics[0].partitions) != 1:
-        topics = _merged(topics)
+        topics = _deduplicate_partitions(topics)
     for topic in topics:
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = context.broker.image.topic_names.get(topic.topic_id)
         results = ProduceTopicResult(topic.name, topic.topic_id, [])
         response.topics.append(results)
-        for asked in topic.partitions:
-            result = ProducePartitionResult(asked.index)
+        for partition_data in topic.partitions:
+            result = ProducePartitionResult(partition_data.index)
             results.partitions.append(result)
             try:
-                _append(request, name, asked, context, result, awaited, refusals)
+                _append(request, name, partition_data, context, result, awaited, refusals)
             except KafkaError as error:
                 refused = True
-                _refuse(result, error, context, name, response)
+                _set_partition_error(result, error, context, name, response)
     if request.acks == 0:
         if refused:
             raise CloseConnection("a batch with acks=0 was rejected")
@@ -276,21 +287,24 @@ def _produce(
 def _append(
     request: ProduceRequest,
     name: str | None,
-    asked: ProducePartition,
+    partition_data: ProducePartition,
     context: RequestContext,
     result: ProducePartitionResult,
-    awaited: list[_Awaited],
+    awaited: list[_PendingAck],
     refusals: Refusals,
 ) -> None:
     """Append one partition's batch and fill in its result; with acks=-1, add it to `awaited`."""
     broker = context.broker
     if name is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
-    if refusals and (refusal := refusals.get(TopicPartition(name, asked.index))) is not None:
+    if (
+        refusals
+        and (refusal := refusals.get(TopicPartition(name, partition_data.index))) is not None
+    ):
         raise refusal
     if is_internal_topic(name):
-        _check_writer(name, asked.index, context)
-    partition = _leading(name, asked, context)
+        _check_internal_topic_write(name, partition_data.index, context)
+    partition = _leader_partition(name, partition_data, context)
     if request.acks not in (-1, 0, 1):
         raise KafkaError(ErrorCode.INVALID_REQUIRED_ACKS)
     if broker.memory_limit is not None:
@@ -300,7 +314,7 @@ def _append(
     config = partition.log.config
     now_timestamp_ms = broker.clock.wall_ms()
     batch = validate_produced(
-        asked.records,
+        partition_data.records,
         api_version=context.api_version,
         max_message_bytes=config.max_message_bytes,
         now_timestamp_ms=now_timestamp_ms,
@@ -312,49 +326,53 @@ def _append(
         partition=partition.topic_partition,
     )
     if config.compression_type != "producer":
-        batch = _recompressed(batch, config)
+        batch = _recompress_for_topic(batch, config)
     info = leader.append(batch, request.acks, now_timestamp_ms)
     result.base_offset = info.base_offset
     result.log_append_time_ms = info.log_append_time_ms
     result.log_start_offset = info.log_start_offset
     if not info.duplicate:
-        broker.replicas.appended(partition, request.acks)
+        broker.replicas.on_appended(partition, request.acks)
     if request.acks == -1:
-        awaited.append(_Awaited(partition, info.last_offset + 1, result))
+        awaited.append(_PendingAck(partition, info.last_offset + 1, result))
 
 
-def _leading(name: str, asked: ProducePartition, context: RequestContext) -> Partition:
+def _leader_partition(
+    name: str, partition_data: ProducePartition, context: RequestContext
+) -> Partition:
     """Return a partition that this broker leads; as in Kafka, errors of the batch come first."""
     try:
-        return context.broker.replicas.leading(name, asked.index)
+        return context.broker.replicas.get_leader_partition(name, partition_data.index)
     except KafkaError as error:
         if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER:
-            parse_single_batch(asked.records, context.api_version)
+            parse_single_batch(partition_data.records, context.api_version)
         raise
 
 
-def _check_writer(name: str, index: int, context: RequestContext) -> None:
+def _check_internal_topic_write(name: str, index: int, context: RequestContext) -> None:
     """Reject writes to internal topics, except from Kafka's admin client."""
-    there = context.broker.image.partition(TopicPartition(name, index)) is not None
-    if there and context.client_id != _ADMIN:
+    exists = context.broker.image.partition(TopicPartition(name, index)) is not None
+    if exists and context.client_id != _ADMIN:
         raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION)
 
 
-def _merged(topics: list[ProduceTopic]) -> list[ProduceTopic]:
+def _deduplicate_partitions(topics: list[ProduceTopic]) -> list[ProduceTopic]:
     """Return each topic and partition once, with its last batch."""
     merged: dict[object, tuple[ProduceTopic, dict[int, ProducePartition]]] = {}
     for topic in topics:
         if topic.partitions:
             label = topic.topic_id if topic.name is None else topic.name
             _, partitions = merged.setdefault(label, (topic, {}))
-            partitions.update((asked.index, asked) for asked in topic.partitions)
+            partitions.update(
+                (partition_data.index, partition_data) for partition_data in topic.partitions
+            )
     return [
         ProduceTopic(topic.name, topic.topic_id, list(partitions.values()))
         for topic, partitions in merged.values()
     ]
 
 
-def _recompressed(batch: Batch, config: LogConfig) -> Batch:
+def _recompress_for_topic(batch: Batch, config: LogConfig) -> Batch:
     """Return the batch with the topic's compression."""
     codec = Codec[_CODEC_NAMES.get(config.compression_type, config.compression_type).upper()]
     if batch.codec == codec:
@@ -368,7 +386,7 @@ def _recompressed(batch: Batch, config: LogConfig) -> Batch:
     return batch
 
 
-def _refuse(
+def _set_partition_error(
     result: ProducePartitionResult,
     error: KafkaError,
     context: RequestContext,
@@ -395,6 +413,6 @@ def _refuse(
         leader = current_leader(context.broker.image, TopicPartition(name, result.index))
         if leader is not None:
             result.current_leader = leader
-            response.node_endpoints = endpoints(
+            response.node_endpoints = with_leader_endpoint(
                 context.broker.image, response.node_endpoints, leader[0], context.listener
             )

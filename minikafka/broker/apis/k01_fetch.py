@@ -32,7 +32,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from functools import partial
 
-from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
@@ -72,7 +72,7 @@ FETCH_WITH_BATCHES = 4
 READ_UNCOMMITTED = 0
 
 
-def _refused(request: FetchRequest, error: KafkaError, version: int) -> FetchResponse:
+def _error_response(request: FetchRequest, error: KafkaError, version: int) -> FetchResponse:
     """Return the response to a failed request; older versions repeat a server error per partition."""
     response = FetchResponse(error_code=error.code, topics=[])
     if error.code != ErrorCode.UNKNOWN_SERVER_ERROR:
@@ -84,8 +84,8 @@ def _refused(request: FetchRequest, error: KafkaError, version: int) -> FetchRes
                 topic.name,
                 topic.topic_id,
                 [
-                    FetchPartitionResponse(asked.index, error.code, aborted_transactions=[])
-                    for asked in topic.partitions
+                    FetchPartitionResponse(partition.index, error.code, aborted_transactions=[])
+                    for partition in topic.partitions
                 ],
             )
             for topic in request.topics
@@ -93,15 +93,15 @@ def _refused(request: FetchRequest, error: KafkaError, version: int) -> FetchRes
     return response
 
 
-@api(ApiKey.FETCH, on_error=_refused)
+@api(ApiKey.FETCH, on_error=_error_response)
 def fetch(
     request: FetchRequest, context: RequestContext
 ) -> FetchResponse | Deferred[FetchResponse]:
     """Read the requested partitions; wait if there is too little."""
     if context.api_version < FETCH_WITH_BATCHES:
-        from minikafka.broker.apis.old_formats import in_old_format
+        from minikafka.broker.apis.old_formats import down_convert_response
 
-        return in_old_format(_fetch(request, context), context.api_version)
+        return down_convert_response(_fetch(request, context), context.api_version)
     return _fetch(request, context)
 
 
@@ -109,31 +109,31 @@ def _fetch(
     request: FetchRequest, context: RequestContext
 ) -> FetchResponse | Deferred[FetchResponse]:
     broker = context.broker
-    session, full = _session(request, context)
+    session, full = _find_or_create_session(request, context)
     idle = _idle_partitions(request, context) if session is None else None
-    asked = _targets(request, context, session, idle)
-    requested = asked if idle is None else idle.requested
+    targets = _resolve_targets(request, context, session, idle)
+    requested = targets if idle is None else idle.requested
     nothing_left = False
     if context.authorizer is not None:
-        nothing_left = _refuse_unreadable(request, context, asked, session)
-    if not asked and session is not None and not full and session.abandoned:
+        nothing_left = _mark_unauthorized(request, context, targets, session)
+    if not targets and session is not None and not full and session.abandoned:
         broker.fetch_sessions.remove(session.number)
         session = None
     if not READ_UNCOMMITTED <= request.isolation_level <= READ_COMMITTED:
         raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
     if request.replica_id >= 0:
-        _note_progress(request, context, asked, session)
+        _record_follower_progress(request, context, targets, session)
     elif context.connection_id:
-        places = requested if session is None else session.targets
-        broker.clients.note_fetch(context.connection_id, context.client_id, places)
+        partitions = requested if session is None else session.targets
+        broker.clients.note_fetch(context.connection_id, context.client_id, partitions)
     operation = FetchOperation(
         request,
-        asked,
+        targets,
         session,
         broker.replicas,
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
-        on_refusal=partial(_hint, context),
+        on_refusal=partial(_add_leader_hints, context),
         idle=idle,
     )
     nothing_left = nothing_left or (session is None and not requested)
@@ -145,7 +145,7 @@ def _fetch(
     else:
         conditions: list[Condition] = []
         if session is None:
-            conditions = _conditions(request, context, asked)
+            conditions = _wake_conditions(request, context, targets)
             if idle is not None:
                 conditions.append(idle.changed)
         else:
@@ -156,7 +156,7 @@ def _fetch(
     return operation.answer.result()
 
 
-def _session(
+def _find_or_create_session(
     request: FetchRequest, context: RequestContext
 ) -> tuple[FetchSession | None, bool]:
     """Return the session of this request, and whether the response includes all its partitions."""
@@ -175,11 +175,13 @@ def _session(
     session = cache.find(
         request.session_id, request.session_epoch, uses_topic_ids=uses_topic_ids
     )
-    session.begin_request(_forgotten(request) if request.forgotten else (), context.received_ms)
+    session.begin_request(
+        _forgotten_partitions(request) if request.forgotten else (), context.received_ms
+    )
     return session, False
 
 
-def _forgotten(request: FetchRequest) -> list[TargetKey]:
+def _forgotten_partitions(request: FetchRequest) -> list[TargetKey]:
     return [
         (topic.topic_id if topic.name is None else topic.name, index)
         for topic in request.forgotten
@@ -206,7 +208,7 @@ def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePart
     return idle
 
 
-def _targets(
+def _resolve_targets(
     request: FetchRequest,
     context: RequestContext,
     session: FetchSession | None,
@@ -230,13 +232,13 @@ def _targets(
         partitions = topic.partitions
         if idle is not None:
             label = topic_id if name is None else name
-            partitions = idle.set_aside(name, topic_id, partitions)
-        for asked in partitions:
-            key = (label, asked.index)
+            partitions = idle.filter_out_idle(name, topic_id, partitions)
+        for partition in partitions:
+            key = (label, partition.index)
             if session is None:
-                targets[key] = FetchTarget(name, topic_id, asked)
+                targets[key] = FetchTarget(name, topic_id, partition)
             else:
-                targets[key] = session.ask(key, name, topic_id, asked)
+                targets[key] = session.add_or_update_partition(key, name, topic_id, partition)
     if request.replica_id < 0 and context.api_version >= RACK_VERSION:
         rack = request.rack_id if replicas.selector is not None else None
         for target in targets.values():
@@ -245,10 +247,10 @@ def _targets(
     return targets
 
 
-def _refuse_unreadable(
+def _mark_unauthorized(
     request: FetchRequest,
     context: RequestContext,
-    asked: dict[TargetKey, FetchTarget],
+    requested: dict[TargetKey, FetchTarget],
     session: FetchSession | None,
 ) -> bool:
     """Mark the partitions that the client may not read; return True if no other is left.
@@ -256,16 +258,18 @@ def _refuse_unreadable(
     Each request checks all partitions of its session again, because permissions change.
     """
     # Imported here because few clusters have an authorizer.
-    from minikafka.broker.apis.permissions import refused_topics
+    from minikafka.broker.apis.permissions import unauthorized_topics
     from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 
-    targets = asked if session is None else session.targets
+    targets = requested if session is None else session.targets
     refused: Collection[str | None] = ()
     if request.replica_id < 0:
-        names = dict.fromkeys(each.topic for each in targets.values() if each.topic is not None)
-        refused = refused_topics(context, Operation.READ, names)
+        names = dict.fromkeys(
+            target.topic for target in targets.values() if target.topic is not None
+        )
+        refused = unauthorized_topics(context, Operation.READ, names)
     elif not context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME):
-        refused = {each.topic for each in targets.values()}
+        refused = {target.topic for target in targets.values()}
     for key, target in targets.items():
         target.refused = target.topic in refused
         if target.refused:
@@ -275,10 +279,10 @@ def _refuse_unreadable(
     return all(target.refused for target in targets.values())
 
 
-def _note_progress(
+def _record_follower_progress(
     request: FetchRequest,
     context: RequestContext,
-    asked: dict[TargetKey, FetchTarget],
+    targets: dict[TargetKey, FetchTarget],
     session: FetchSession | None,
 ) -> None:
     """Report the follower's progress to the leaders; wake waiting requests after all are updated."""
@@ -290,9 +294,9 @@ def _note_progress(
         if session.replica_epoch != request.replica_epoch:
             # The follower has registered again, so its progress is new for all partitions.
             session.replica_epoch = request.replica_epoch
-            asked = session.targets
+            targets = session.targets
     moved: list[Partition] = []
-    for target in asked.values():
+    for target in targets.values():
         target.replica_id = request.replica_id
         target.replica_epoch = request.replica_epoch
         try:
@@ -307,12 +311,12 @@ def _note_progress(
         partition.high_watermark_moved.wake()
 
 
-def _conditions(
-    request: FetchRequest, context: RequestContext, asked: dict[TargetKey, FetchTarget]
+def _wake_conditions(
+    request: FetchRequest, context: RequestContext, targets: dict[TargetKey, FetchTarget]
 ) -> list[Condition]:
     """Return the conditions for which a fetch without a session waits."""
     conditions = []
-    for target in asked.values():
+    for target in targets.values():
         if target.topic is not None:
             partition = context.broker.replicas.partition((target.topic, target.index))
             if partition is not None:
@@ -325,7 +329,7 @@ def _conditions(
     return conditions
 
 
-def _hint(context: RequestContext, response: FetchResponse) -> None:
+def _add_leader_hints(context: RequestContext, response: FetchResponse) -> None:
     """Add the current leader to partitions with an error about leadership (KIP-951)."""
     if context.api_version < CURRENT_LEADER_VERSION:
         return
@@ -349,6 +353,6 @@ def _hint(context: RequestContext, response: FetchResponse) -> None:
             leader = current_leader(image, TopicPartition(name, partition.index))
             if leader is not None:
                 partition.current_leader = leader
-                response.node_endpoints = endpoints(
+                response.node_endpoints = with_leader_endpoint(
                     image, response.node_endpoints, leader[0], context.listener
                 )

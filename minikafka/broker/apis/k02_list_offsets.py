@@ -72,39 +72,43 @@ _ISOLATION_LEVELS = (0, 1)
 _NOT_FOUND = TimestampOffset(NO_TIMESTAMP, NO_OFFSET, NO_LEADER_EPOCH)
 
 
-def _result(index: int, code: ErrorCode, found: TimestampOffset = _NOT_FOUND) -> Shape:
+def _partition_result(
+    index: int, code: ErrorCode, timestamp_offset: TimestampOffset = _NOT_FOUND
+) -> Shape:
     return {
         "partition_index": index,
         "error_code": code,
-        "timestamp": found.timestamp_ms,
-        "offset": found.offset,
-        "old_style_offsets": [] if found is _NOT_FOUND else [found.offset],
-        "leader_epoch": found.leader_epoch,
+        "timestamp": timestamp_offset.timestamp_ms,
+        "offset": timestamp_offset.offset,
+        "old_style_offsets": []
+        if timestamp_offset is _NOT_FOUND
+        else [timestamp_offset.offset],
+        "leader_epoch": timestamp_offset.leader_epoch,
     }
 
 
-def _error_shape(request: ListOffsetsRequest, error: KafkaError, version: int) -> Shape:
-    def partition_error(topic: str, asked: ListOffsetsRequest.Partition) -> Shape:
-        return _result(asked.partition_index, error.code)
+def _error_response(request: ListOffsetsRequest, error: KafkaError, version: int) -> Shape:
+    def partition_error(topic: str, query: ListOffsetsRequest.Partition) -> Shape:
+        return _partition_result(query.partition_index, error.code)
 
     return {"topics": partition_results(request.topics, partition_error)}
 
 
-@api(ApiKey.LIST_OFFSETS, on_error=_error_shape)
+@api(ApiKey.LIST_OFFSETS, on_error=_error_response)
 def list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
     """Return the offset of each partition at the requested timestamp."""
     answers: dict[str, dict[int, Shape]] = {}
     for topic in request.topics:
         results = answers.setdefault(topic.name, {})
         permitted = context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic.name)
-        for asked in topic.partitions:
-            index = asked.partition_index
+        for query in topic.partitions:
+            index = query.partition_index
             if not permitted:
-                results[index] = _result(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+                results[index] = _partition_result(index, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
             elif index in results:
-                results[index] = _result(index, ErrorCode.INVALID_REQUEST)
+                results[index] = _partition_result(index, ErrorCode.INVALID_REQUEST)
             else:
-                results[index] = _answer(topic.name, asked, request, context)
+                results[index] = _list_partition_offset(topic.name, query, request, context)
     return {
         "topics": [
             {"name": name, "partitions": list(results.values())}
@@ -114,33 +118,33 @@ def list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
     }
 
 
-def _answer(
+def _list_partition_offset(
     topic: str,
-    asked: ListOffsetsRequest.Partition,
+    query: ListOffsetsRequest.Partition,
     request: ListOffsetsRequest,
     context: RequestContext,
 ) -> Shape:
     version = context.api_version
-    timestamp = asked.timestamp
+    timestamp = query.timestamp
     if timestamp < 0 and version < _KNOWN_FROM.get(timestamp, version + 1):
-        return _result(asked.partition_index, ErrorCode.UNSUPPORTED_VERSION)
+        return _partition_result(query.partition_index, ErrorCode.UNSUPPORTED_VERSION)
     try:
-        found = _look_up(topic, asked, request, context)
+        timestamp_offset = _look_up_offset(topic, query, request, context)
     except KafkaError as error:
         code = error.code
         if code is ErrorCode.OFFSET_NOT_AVAILABLE and version < 5:
             code = ErrorCode.LEADER_NOT_AVAILABLE
-        return _result(asked.partition_index, code)
-    return _result(asked.partition_index, ErrorCode.NONE, found)
+        return _partition_result(query.partition_index, code)
+    return _partition_result(query.partition_index, ErrorCode.NONE, timestamp_offset)
 
 
-def _look_up(
+def _look_up_offset(
     topic: str,
-    asked: ListOffsetsRequest.Partition,
+    query: ListOffsetsRequest.Partition,
     request: ListOffsetsRequest,
     context: RequestContext,
 ) -> TimestampOffset:
-    partition = _partition(topic, asked, request.replica_id, context)
+    partition = _find_replica(topic, query, request.replica_id, context)
     from_consumer = request.replica_id == _CONSUMER
     # Kafka validates the isolation level per partition.
     isolation_level = optional(request, "isolation_level", 0)
@@ -151,32 +155,32 @@ def _look_up(
     if from_consumer and isolation_level == READ_COMMITTED:
         end_offset = log.last_stable_offset
     unsure = from_consumer and _watermark_lags(partition)
-    if asked.timestamp == _LATEST:
+    if query.timestamp == _LATEST:
         if unsure:
             raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
         epoch = context.broker.replicas.leader_epoch(partition)
         return TimestampOffset(NO_TIMESTAMP, end_offset, epoch)
-    if asked.timestamp in (_EARLIEST, _EARLIEST_LOCAL):
+    if query.timestamp in (_EARLIEST, _EARLIEST_LOCAL):
         start = log.log_start_offset
         return TimestampOffset(NO_TIMESTAMP, start, log.epochs.epoch_of(start))
-    found = _by_timestamp(log, asked.timestamp)
-    if found is not None and found.offset < end_offset:
-        return found
+    timestamp_offset = _find_by_timestamp(log, query.timestamp)
+    if timestamp_offset is not None and timestamp_offset.offset < end_offset:
+        return timestamp_offset
     if unsure:
         raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
     return _NOT_FOUND
 
 
-def _partition(
-    topic: str, asked: ListOffsetsRequest.Partition, replica_id: int, context: RequestContext
+def _find_replica(
+    topic: str, query: ListOffsetsRequest.Partition, replica_id: int, context: RequestContext
 ) -> Partition:
     replicas = context.broker.replicas
-    epoch = optional(asked, "current_leader_epoch", NO_LEADER_EPOCH)
+    epoch = optional(query, "current_leader_epoch", NO_LEADER_EPOCH)
     if replica_id == _DEBUGGING:
-        hosted = replicas.partition((topic, asked.partition_index))
+        hosted = replicas.partition((topic, query.partition_index))
         if hosted is not None and epoch < 0 and not hosted.internal:
             return hosted
-    led = replicas.leading(topic, asked.partition_index, epoch)
+    led = replicas.get_leader_partition(topic, query.partition_index, epoch)
     if epoch < NO_LEADER_EPOCH:
         # In Fetch any negative epoch means "unknown"; here only -1 does.
         raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
@@ -190,7 +194,7 @@ def _watermark_lags(partition: Partition) -> bool:
     return start > partition.log.high_watermark
 
 
-def _by_timestamp(log: PartitionLog, timestamp: int) -> TimestampOffset | None:
+def _find_by_timestamp(log: PartitionLog, timestamp: int) -> TimestampOffset | None:
     if timestamp in (_LATEST_TIERED, _EARLIEST_NOT_TIERED):
         return None
     if timestamp == _MAX_TIMESTAMP:

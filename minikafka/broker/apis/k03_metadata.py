@@ -28,19 +28,19 @@ from __future__ import annotations
 from collections.abc import Collection, Container, Sequence
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.auto_topics import create_missing
+from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.permissions import (
+    authorized_operations_field,
     cluster_operations,
-    refused_topics,
-    shown_operations,
+    unauthorized_topics,
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.topic_shapes import (
     absent_topic_code,
-    hidden_topic,
+    advertised_controller,
     partition_shape,
-    shown_controller,
     topic_shape,
+    unauthorized_topic_shape,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -60,20 +60,24 @@ _LARGE = 200
 _KEPT_MAX = 4
 
 
-def _error_shape(request: MetadataRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: MetadataRequest, error: KafkaError, version: int) -> Shape:
     return {
         "brokers": [],
         "cluster_id": None,
         "controller_id": -1,
         "topics": [
-            topic_shape(asked.name or "", optional(asked, "topic_id", None), error.code)
-            for asked in request.topics or ()
+            topic_shape(
+                requested_topics.name or "",
+                optional(requested_topics, "topic_id", None),
+                error.code,
+            )
+            for requested_topics in request.topics or ()
         ],
         "error_code": error.code,
     }
 
 
-@api(ApiKey.METADATA, on_error=_error_shape)
+@api(ApiKey.METADATA, on_error=_error_response)
 def metadata(request: MetadataRequest, context: RequestContext) -> Any:
     """Return the brokers and topics in this broker's applied metadata.
 
@@ -83,51 +87,53 @@ def metadata(request: MetadataRequest, context: RequestContext) -> Any:
     """
     view = context.broker.metadata
     image = view.shown
-    kept = view.large_answers
-    controller_id = shown_controller(image, view.controller_id)
+    cache = view.large_answers
+    controller_id = advertised_controller(image, view.controller_id)
     key: object = None
-    if kept and context.authorizer is None:
-        key = _key(request, context, controller_id)
-        known = kept.get(key)
-        if known is not None and known[0] is image:
-            return known[1]
-    topics = _topics(request, image, image.addresses(context.listener), context)
-    shape = _response(request, context, controller_id, topics)
-    if context.authorizer is not None or not _is_large(topics):
+    if cache and context.authorizer is None:
+        key = _cache_key(request, context, controller_id)
+        cached = cache.get(key)
+        if cached is not None and cached[0] is image:
+            return cached[1]
+    topics = _describe_topics(request, image, image.addresses(context.listener), context)
+    shape = _build_response(request, context, controller_id, topics)
+    if context.authorizer is not None or not _is_worth_caching(topics):
         return shape
     version = context.api_version
     answer = encode_once(
         ApiKey.METADATA, version, build_response(ApiKey.METADATA, version, shape)
     )
-    key = key or _key(request, context, controller_id)
-    kept.pop(key, None)
-    if len(kept) >= _KEPT_MAX:
-        del kept[next(iter(kept))]
-    kept[key] = image, answer
+    key = key or _cache_key(request, context, controller_id)
+    cache.pop(key, None)
+    if len(cache) >= _KEPT_MAX:
+        del cache[next(iter(cache))]
+    cache[key] = image, answer
     return answer
 
 
-def _key(request: MetadataRequest, context: RequestContext, controller_id: BrokerId) -> object:
+def _cache_key(
+    request: MetadataRequest, context: RequestContext, controller_id: BrokerId
+) -> object:
     """Return everything besides the metadata on which a response depends."""
-    asked = request.topics
+    requested_topics = request.topics
     return (
         context.api_version,
         context.listener,
         controller_id,
-        None if asked is None else tuple(asked),
+        None if requested_topics is None else tuple(requested_topics),
         optional(request, "include_topic_authorized_operations", False),
         optional(request, "include_cluster_authorized_operations", False),
     )
 
 
-def _is_large(topics: list[Any]) -> bool:
-    """Return True if the response is worth keeping. A request can create missing topics."""
+def _is_worth_caching(topics: list[Any]) -> bool:
+    """Return True for a large response without errors; a missing topic may need creating."""
     return sum(len(topic["partitions"]) for topic in topics) >= _LARGE and all(
         topic["error_code"] is ErrorCode.NONE for topic in topics
     )
 
 
-def _response(
+def _build_response(
     request: MetadataRequest,
     context: RequestContext,
     controller_id: BrokerId,
@@ -135,69 +141,77 @@ def _response(
 ) -> Shape:
     broker = context.broker
     image = broker.metadata.shown
-    asked = optional(request, "include_cluster_authorized_operations", False)
+    is_requested = optional(request, "include_cluster_authorized_operations", False)
     addresses = image.addresses(context.listener)
     return {
         "brokers": [
             {
-                "node_id": each.broker_id,
-                "host": addresses[each.broker_id][0],
-                "port": addresses[each.broker_id][1],
-                "rack": each.rack,
+                "node_id": registration.broker_id,
+                "host": addresses[registration.broker_id][0],
+                "port": addresses[registration.broker_id][1],
+                "rack": registration.rack,
             }
-            for each in image.alive_brokers()
-            if each.broker_id in addresses
+            for registration in image.alive_brokers()
+            if registration.broker_id in addresses
         ],
         "cluster_id": broker.cluster_id,
         "controller_id": controller_id,
         "topics": topics,
-        "cluster_authorized_operations": cluster_operations(context, asked=asked),
+        "cluster_authorized_operations": cluster_operations(context, is_requested=is_requested),
         "error_code": ErrorCode.NONE,
     }
 
 
-def _topics(
+def _describe_topics(
     request: MetadataRequest,
     image: MetadataImage,
     addresses: Container[BrokerId],
     context: RequestContext,
 ) -> list[Shape]:
     version = context.api_version
-    asked = request.topics
+    requested_topics = request.topics
 
-    def shown(name: str) -> Shape:
-        operations = _operations(request, name, context)
-        return _known(image.topics[name], image, addresses, version, operations)
+    def describe_topic(name: str) -> Shape:
+        operations = _topic_authorized_operations(request, name, context)
+        return _describe_existing_topic(
+            image.topics[name], image, addresses, version, operations
+        )
 
-    if asked is None or (version == 0 and not asked):
-        refused = refused_topics(context, Operation.DESCRIBE, image.topics)
-        return [shown(name) for name in sorted(image.topics) if name not in refused]
-    names, topic_ids = _wanted(asked, version)
+    if requested_topics is None or (version == 0 and not requested_topics):
+        refused = unauthorized_topics(context, Operation.DESCRIBE, image.topics)
+        return [describe_topic(name) for name in sorted(image.topics) if name not in refused]
+    names, topic_ids = _requested_names_and_ids(requested_topics, version)
     if topic_ids:
-        unknown = [each for each in topic_ids if each not in image.topic_names]
-        names = [image.topic_names[each] for each in topic_ids if each in image.topic_names]
+        unknown = [topic_id for topic_id in topic_ids if topic_id not in image.topic_names]
+        names = [
+            image.topic_names[topic_id]
+            for topic_id in topic_ids
+            if topic_id in image.topic_names
+        ]
         no_id = ErrorCode.UNKNOWN_TOPIC_ID
-        refused = refused_topics(context, Operation.DESCRIBE, names)
+        refused = unauthorized_topics(context, Operation.DESCRIBE, names)
         return [
             *(topic_shape(None, topic_id, no_id) for topic_id in unknown),
-            *(shown(name) for name in sorted(names) if name not in refused),
-            *(hidden_topic(None, image.topics[name].topic_id) for name in refused),
+            *(describe_topic(name) for name in sorted(names) if name not in refused),
+            *(unauthorized_topic_shape(None, image.topics[name].topic_id) for name in refused),
         ]
-    refused = refused_topics(context, Operation.DESCRIBE, names)
+    refused = unauthorized_topics(context, Operation.DESCRIBE, names)
     visible = sorted(name for name in names if name not in refused)
     return [
-        *(shown(name) for name in visible if name in image.topics),
-        *_missing([name for name in visible if name not in image.topics], request, context),
-        *(hidden_topic(name) for name in refused),
+        *(describe_topic(name) for name in visible if name in image.topics),
+        *_handle_missing_topics(
+            [name for name in visible if name not in image.topics], request, context
+        ),
+        *(unauthorized_topic_shape(name) for name in refused),
     ]
 
 
-def _wanted(
-    asked: Sequence[MetadataRequest.Topic], version: int
+def _requested_names_and_ids(
+    requested_topics: Sequence[MetadataRequest.Topic], version: int
 ) -> tuple[list[str], list[TopicId]]:
     """Return the distinct names and the distinct ids of a request."""
-    names = dict.fromkeys(topic.name for topic in asked)
-    topic_ids = dict.fromkeys(optional(topic, "topic_id", None) for topic in asked)
+    names = dict.fromkeys(topic.name for topic in requested_topics)
+    topic_ids = dict.fromkeys(optional(topic, "topic_id", None) for topic in requested_topics)
     topic_ids.pop(None, None)
     if version < 12 and (None in names or topic_ids):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
@@ -207,7 +221,7 @@ def _wanted(
     return [name for name in names if name is not None], list(topic_ids)
 
 
-def _known(
+def _describe_existing_topic(
     topic: TopicImage,
     image: MetadataImage,
     addresses: Container[BrokerId],
@@ -234,7 +248,7 @@ def _known(
     )
 
 
-def _missing(
+def _handle_missing_topics(
     names: list[str], request: MetadataRequest, context: RequestContext
 ) -> list[Shape]:
     """Return the errors of missing topics, and create them if the request and the broker allow it."""
@@ -244,25 +258,31 @@ def _missing(
     )
     refused: Collection[str] = ()
     if creates and not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
-        refused = refused_topics(context, Operation.CREATE, names)
+        refused = unauthorized_topics(context, Operation.CREATE, names)
     codes = {name: absent_topic_code(name) for name in names if name not in refused}
     creatable = [
         name for name, code in codes.items() if code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     ]
     if creatable and creates:
-        context.broker.work.spawn(create_missing(creatable, context))
+        context.broker.work.spawn(create_missing_topics(creatable, context))
         if context.broker.config.is_like_zookeeper:
             # kafkajs retries only after this error.
             codes |= dict.fromkeys(creatable, ErrorCode.LEADER_NOT_AVAILABLE)
     return [
         *(
-            topic_shape(name, None, code, (), _operations(request, name, context))
+            topic_shape(
+                name, None, code, (), _topic_authorized_operations(request, name, context)
+            )
             for name, code in codes.items()
         ),
         *(topic_shape(name, None, ErrorCode.TOPIC_AUTHORIZATION_FAILED) for name in refused),
     ]
 
 
-def _operations(request: MetadataRequest, name: str, context: RequestContext) -> int:
-    asked = optional(request, "include_topic_authorized_operations", False)
-    return shown_operations(context, ResourceType.TOPIC, name, asked=asked)
+def _topic_authorized_operations(
+    request: MetadataRequest, name: str, context: RequestContext
+) -> int:
+    is_requested = optional(request, "include_topic_authorized_operations", False)
+    return authorized_operations_field(
+        context, ResourceType.TOPIC, name, is_requested=is_requested
+    )

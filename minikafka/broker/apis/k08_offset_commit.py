@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -40,21 +40,25 @@ _NO_GENERATION = -1
 _EPOCHS_FROM = 9
 
 
-@api(ApiKey.OFFSET_COMMIT, on_error=commit_refused)
+@api(ApiKey.OFFSET_COMMIT, on_error=commit_error_response)
 def offset_commit(
     request: OffsetCommitRequest, context: RequestContext
 ) -> Shape | Deferred[Shape]:
     """Commit a group's offsets."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     offsets = OffsetsInRequest(request, context)
-    if not offsets.wanted:
+    if not offsets.to_commit:
         return offsets.response()
     generation_id = optional(request, "generation_id_or_member_epoch", _NO_GENERATION)
-    command = offsets.command(generation_id, speaks_epochs=context.api_version >= _EPOCHS_FROM)
+    command = offsets.build_command(
+        generation_id, speaks_epochs=context.api_version >= _EPOCHS_FROM
+    )
     try:
         answer = context.broker.groups.write(
             request.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
         )
     except KafkaError as error:
-        return offsets.refused(error.code)
-    return map_deferred(answer, offsets.committed, lambda error: offsets.refused(error.code))
+        return offsets.error_response(error.code)
+    return map_deferred(
+        answer, offsets.response_with_results, lambda error: offsets.error_response(error.code)
+    )

@@ -53,7 +53,7 @@ _IDS_FROM = 10
 _LOOK_ELSEWHERE = (ErrorCode.COORDINATOR_NOT_AVAILABLE,)
 
 
-def _partition(index: int, value: CommittedOffset | None, code: ErrorCode) -> Shape:
+def _partition_result(index: int, value: CommittedOffset | None, code: ErrorCode) -> Shape:
     return {
         "partition_index": index,
         "committed_offset": NO_OFFSET if value is None else value.offset,
@@ -63,7 +63,7 @@ def _partition(index: int, value: CommittedOffset | None, code: ErrorCode) -> Sh
     }
 
 
-def _error_shape(request: OffsetFetchRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: OffsetFetchRequest, error: KafkaError, version: int) -> Shape:
     if version >= 8:
         return {
             "groups": [
@@ -71,11 +71,11 @@ def _error_shape(request: OffsetFetchRequest, error: KafkaError, version: int) -
                 for group in request.groups
             ]
         }
-    topics = _refused(request.topics or (), error.code) if version < 2 else []
+    topics = _partition_errors(request.topics or (), error.code) if version < 2 else []
     return {"error_code": error.code, "topics": topics}
 
 
-@api(ApiKey.OFFSET_FETCH, on_error=_error_shape)
+@api(ApiKey.OFFSET_FETCH, on_error=_error_response)
 async def offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
     """Return the committed offsets of groups."""
     stable = optional(request, "require_stable", False)
@@ -86,25 +86,25 @@ async def offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> 
                 optional(group, "member_id", None),
                 optional(group, "member_epoch", _NO_EPOCH),
             )
-            code, topics = await _of_group(
+            code, topics = await _fetch_group_offsets(
                 group.group_id, group.topics, stable, context, member
             )
             groups.append({"group_id": group.group_id, "error_code": code, "topics": topics})
         return {"groups": groups}
-    code, topics = await _of_group(request.group_id, request.topics, stable, context)
+    code, topics = await _fetch_group_offsets(request.group_id, request.topics, stable, context)
     if code != ErrorCode.NONE and context.api_version < 2:
-        topics = _refused(request.topics or (), code)
+        topics = _partition_errors(request.topics or (), code)
     return {"error_code": code, "topics": topics}
 
 
-def _refused(topics: Sequence[_RequestedTopic], code: ErrorCode) -> list[Shape]:
+def _partition_errors(topics: Sequence[_RequestedTopic], code: ErrorCode) -> list[Shape]:
     """Return the error in each partition, because version 1 has no other place for it."""
     return partition_results(
-        topics, lambda _, index: _partition(index, None, code), "partition_indexes"
+        topics, lambda _, index: _partition_result(index, None, code), "partition_indexes"
     )
 
 
-async def _of_group(
+async def _fetch_group_offsets(
     group_id: str,
     topics: Sequence[_RequestedTopic] | None,
     stable: bool,
@@ -114,7 +114,7 @@ async def _of_group(
     """Return a group's error and its topics, which are empty after an error."""
     unstable: dict[TopicPartition, None] = {}
 
-    def query(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
+    def read_offsets(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
         groups.check_fetch(group_id, *member)
         if stable:
             unstable.update(dict.fromkeys(groups.unstable_partitions(group_id)))
@@ -122,19 +122,24 @@ async def _of_group(
 
     try:
         context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
-        coordinator = context.broker.groups.of(group_id)
+        coordinator = context.broker.groups.runner_for(group_id)
         if stable:
-            offsets = await wait_for(coordinator.read_stable(query))
+            offsets = await wait_for(coordinator.read_stable(read_offsets))
         else:
-            offsets = coordinator.read(query)
+            offsets = coordinator.read(read_offsets)
     except KafkaError as error:
         elsewhere = error.code in _LOOK_ELSEWHERE
         return (ErrorCode.NOT_COORDINATOR if elsewhere else error.code), []
-    found = _Found(offsets, unstable, context)
-    return ErrorCode.NONE, found.everything() if topics is None else found.of_topics(topics)
+    group_offsets = _GroupOffsets(offsets, unstable, context)
+    return (
+        ErrorCode.NONE,
+        group_offsets.all_topic_results()
+        if topics is None
+        else group_offsets.requested_topic_results(topics),
+    )
 
 
-class _Found:
+class _GroupOffsets:
     """The offsets of a group, and the partitions for which an open transaction has one."""
 
     def __init__(
@@ -150,7 +155,7 @@ class _Found:
         # The response has the ids of topics instead of their names.
         self._by_id = context.api_version >= _IDS_FROM
 
-    def everything(self) -> list[Shape]:
+    def all_topic_results(self) -> list[Shape]:
         """Return all offsets of topics that the client may describe.
 
         Deleted topics have no id, so a response by id leaves them out.
@@ -160,12 +165,14 @@ class _Found:
             numbers.setdefault(name, []).append(number)
         topics = self._image.topics
         return [
-            self._topic(name, topics[name].topic_id if name in topics else ZERO_ID, each)
-            for name, each in numbers.items()
+            self._topic_result(
+                name, topics[name].topic_id if name in topics else ZERO_ID, indexes
+            )
+            for name, indexes in numbers.items()
             if (name in topics or not self._by_id) and self._may_describe(name)
         ]
 
-    def of_topics(self, topics: Iterable[_RequestedTopic]) -> list[Shape]:
+    def requested_topic_results(self, topics: Iterable[_RequestedTopic]) -> list[Shape]:
         """Return the offsets of some topics, and then the topics with an error."""
         shapes: list[Shape] = []
         refused: list[Shape] = []
@@ -175,12 +182,12 @@ class _Found:
             topic_id = optional(topic, "topic_id", None)
             name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
-                shapes.append(self._topic(name, topic_id if by_id else ZERO_ID, numbers))
+                shapes.append(self._topic_result(name, topic_id if by_id else ZERO_ID, numbers))
                 continue
             code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             if name is None:
                 code = ErrorCode.UNKNOWN_TOPIC_ID
-            partitions = [_partition(index, None, code) for index in numbers]
+            partitions = [_partition_result(index, None, code) for index in numbers]
             label = {"topic_id": topic_id} if by_id else {"name": name}
             refused.append({**label, "partitions": partitions})
         return shapes + refused
@@ -188,16 +195,20 @@ class _Found:
     def _may_describe(self, name: str) -> bool:
         return self._context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
 
-    def _topic(self, name: str, topic_id: TopicId, numbers: Iterable[int]) -> Shape:
-        partitions = [self._offset(TopicPartition(name, each), topic_id) for each in numbers]
+    def _topic_result(self, name: str, topic_id: TopicId, numbers: Iterable[int]) -> Shape:
+        partitions = [
+            self._offset_result(TopicPartition(name, number), topic_id) for number in numbers
+        ]
         if self._by_id:
             return {"topic_id": topic_id, "partitions": partitions}
         return {"name": name, "partitions": partitions}
 
-    def _offset(self, partition: TopicPartition, topic_id: TopicId) -> Shape:
+    def _offset_result(self, partition: TopicPartition, topic_id: TopicId) -> Shape:
         value = self._offsets.get(partition)
         if partition in self._unstable:
-            return _partition(partition.partition, None, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+            return _partition_result(
+                partition.partition, None, ErrorCode.UNSTABLE_OFFSET_COMMIT
+            )
         if value is not None and ZERO_ID not in (topic_id, value.topic_id):
             value = value if topic_id == value.topic_id else None
-        return _partition(partition.partition, value, ErrorCode.NONE)
+        return _partition_result(partition.partition, value, ErrorCode.NONE)

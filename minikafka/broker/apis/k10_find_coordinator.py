@@ -23,7 +23,7 @@ from collections.abc import Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.auto_topics import create_missing
+from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
@@ -57,14 +57,14 @@ _NO_NODE = {"node_id": -1, "host": "", "port": -1}
 _TOPIC_WAIT_MS = 1_000
 
 
-def _error_shape(request: FindCoordinatorRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: FindCoordinatorRequest, error: KafkaError, version: int) -> Shape:
     refused = {**error_fields(error), **_NO_NODE}
     if version < 4:
         return refused
     return {"coordinators": [{"key": key, **refused} for key in request.coordinator_keys]}
 
 
-@api(ApiKey.FIND_COORDINATOR, on_error=_error_shape)
+@api(ApiKey.FIND_COORDINATOR, on_error=_error_response)
 async def find_coordinator(request: FindCoordinatorRequest, context: RequestContext) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
@@ -78,24 +78,26 @@ async def find_coordinator(request: FindCoordinatorRequest, context: RequestCont
     if key_type not in registries:
         raise default_error(ErrorCode.INVALID_REQUEST)
     keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
-    refusals = {key: _refusal(key, key_type, context) for key in keys}
+    refusals = {key: _key_error_code(key, key_type, context) for key in keys}
     if not all(refusals.values()):
-        await _topic(registries[key_type].topic, context)
-    found: dict[str, dict[str, Any]] = {
-        key: _coordinator(key, registries[key_type], context)
+        await _ensure_internal_topic(registries[key_type].topic, context)
+    coordinators: dict[str, dict[str, Any]] = {
+        key: _look_up_coordinator(key, registries[key_type], context)
         if code is ErrorCode.NONE
         else {"error_code": code, **_NO_NODE}
         for key, code in refusals.items()
     }
     if version < 4:
-        if found[keys[0]]["error_code"] != ErrorCode.NONE:
-            raise default_error(ErrorCode(found[keys[0]]["error_code"]))
-        return {**found[keys[0]], "error_message": "NONE"}
+        if coordinators[keys[0]]["error_code"] != ErrorCode.NONE:
+            raise default_error(ErrorCode(coordinators[keys[0]]["error_code"]))
+        return {**coordinators[keys[0]], "error_message": "NONE"}
     # Like Kafka, send no text with the error code of a single key.
-    return {"coordinators": [{"key": key, "error_message": "", **found[key]} for key in keys]}
+    return {
+        "coordinators": [{"key": key, "error_message": "", **coordinators[key]} for key in keys]
+    }
 
 
-def _refusal(key: str, key_type: int, context: RequestContext) -> ErrorCode:
+def _key_error_code(key: str, key_type: int, context: RequestContext) -> ErrorCode:
     """Return the error of a key for which the coordinator is not looked up, or NONE."""
     resource_type = _RESOURCE_TYPES.get(key_type)
     if resource_type is not None:
@@ -108,7 +110,7 @@ def _refusal(key: str, key_type: int, context: RequestContext) -> ErrorCode:
     return ErrorCode.NONE if _SHARE_KEY.fullmatch(key) else ErrorCode.INVALID_REQUEST
 
 
-def _coordinator(
+def _look_up_coordinator(
     key: str, registry: CoordinatorRegistry[Any], context: RequestContext
 ) -> dict[str, Any]:
     image = context.broker.metadata.shown
@@ -125,16 +127,20 @@ def _coordinator(
     }
 
 
-async def _topic(name: str, context: RequestContext) -> None:
+async def _ensure_internal_topic(name: str, context: RequestContext) -> None:
     """Create the topic if needed, and wait a moment until all its partitions have leaders."""
     broker = context.broker
     if name in broker.image.topics:
         return
-    await create_missing((name,), context)
+    await create_missing_topics((name,), context)
     deadline_ms = context.received_ms + _TOPIC_WAIT_MS
-    await broker.metadata.wait(lambda image: _is_led(image, name), deadline_ms)
+    await broker.metadata.wait(
+        lambda image: _all_partitions_have_leaders(image, name), deadline_ms
+    )
 
 
-def _is_led(image: MetadataImage, name: str) -> bool:
+def _all_partitions_have_leaders(image: MetadataImage, name: str) -> bool:
     topic = image.topics.get(name)
-    return topic is not None and all(each.leader != NO_LEADER for each in topic.partitions)
+    return topic is not None and all(
+        partition.leader != NO_LEADER for partition in topic.partitions
+    )

@@ -23,10 +23,10 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_group_id,
-    note_member,
+    format_client_host,
     respond_on_failure,
-    shown_host,
     topic_filter,
+    track_member_connection,
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 _BY_FORM = (ErrorCode.INVALID_GROUP_ID, ErrorCode.INVALID_SESSION_TIMEOUT)
 
 
-def _shape(answer: JoinAnswer, version: int) -> Shape:
+def _build_response(answer: JoinAnswer, version: int) -> Shape:
     name = answer.protocol_name
     return {
         "error_code": answer.error,
@@ -64,12 +64,12 @@ def _shape(answer: JoinAnswer, version: int) -> Shape:
     }
 
 
-def _error_shape(request: JoinGroupRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: JoinGroupRequest, error: KafkaError, version: int) -> Shape:
     member_id = request.member_id if error.code in _BY_FORM else UNKNOWN_MEMBER
-    return _shape(JoinAnswer(error.code, member_id), version)
+    return _build_response(JoinAnswer(error.code, member_id), version)
 
 
-@api(ApiKey.JOIN_GROUP, on_error=_error_shape)
+@api(ApiKey.JOIN_GROUP, on_error=_error_response)
 def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Add a consumer to a group."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
@@ -86,24 +86,26 @@ def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[S
         request.member_id,
         optional(request, "group_instance_id", None),
         context.client_id or "",
-        shown_host(context),
+        format_client_host(context),
         session_ms,
         to_ms(rebalance),
         request.protocol_type,
-        tuple(GroupProtocol(each.name, each.metadata) for each in request.protocols),
+        tuple(
+            GroupProtocol(protocol.name, protocol.metadata) for protocol in request.protocols
+        ),
         requires_known_member_id=version >= 4,
         supports_skip_assignment=version >= 9,
         may_describe=topic_filter(context),
     )
-    note_member(context, request.group_id, request.member_id)
+    track_member_connection(context, request.group_id, request.member_id)
     answer: Deferred[JoinAnswer] = Deferred()
     written = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.join_group(command, answer, now)
     )
     respond_on_failure(written, answer, lambda code: JoinAnswer(code, UNKNOWN_MEMBER))
 
-    def answered(joined: JoinAnswer) -> Shape:
-        note_member(context, request.group_id, joined.member_id)
-        return _shape(joined, version)
+    def on_joined(joined: JoinAnswer) -> Shape:
+        track_member_connection(context, request.group_id, joined.member_id)
+        return _build_response(joined, version)
 
-    return map_deferred(answer, answered)
+    return map_deferred(answer, on_joined)

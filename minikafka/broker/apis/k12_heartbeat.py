@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import check_group_id, note_member
+from minikafka.broker.apis.group_requests import check_group_id, track_member_connection
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -27,17 +27,17 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import HeartbeatRequest
 
 
-def _error_shape(request: HeartbeatRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: HeartbeatRequest, error: KafkaError, version: int) -> Shape:
     loading = error.code == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     return {"error_code": ErrorCode.NONE if loading else error.code}
 
 
-@api(ApiKey.HEARTBEAT, on_error=_error_shape)
+@api(ApiKey.HEARTBEAT, on_error=_error_response)
 def heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Shape]:
     """Extend a member's session."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
-    note_member(context, request.group_id, request.member_id)
+    track_member_connection(context, request.group_id, request.member_id)
     command = Heartbeat(
         request.group_id,
         request.generation_id,

@@ -35,13 +35,16 @@ def leave_group(request: LeaveGroupRequest, context: RequestContext) -> Deferred
     check_group_id(request.group_id)
     many = context.api_version >= 3
     members = (
-        tuple(LeavingMember(each.member_id, each.group_instance_id) for each in request.members)
+        tuple(
+            LeavingMember(member.member_id, member.group_instance_id)
+            for member in request.members
+        )
         if many
         else (LeavingMember(request.member_id),)
     )
     command = LeaveGroup(request.group_id, members)
 
-    def shape(errors: tuple[ErrorCode, ...]) -> Shape:
+    def build_response(errors: tuple[ErrorCode, ...]) -> Shape:
         if not many:
             return {"error_code": errors[0]}
         return {
@@ -55,4 +58,4 @@ def leave_group(request: LeaveGroupRequest, context: RequestContext) -> Deferred
     answer = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.leave_group(command, now)
     )
-    return map_deferred(answer, shape)
+    return map_deferred(answer, build_response)

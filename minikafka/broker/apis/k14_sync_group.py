@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import SyncGroupRequest
 
 
-def _shape(answer: SyncAnswer) -> Shape:
+def _build_response(answer: SyncAnswer) -> Shape:
     return {
         "error_code": answer.error,
         "protocol_type": answer.protocol_type,
@@ -37,11 +37,11 @@ def _shape(answer: SyncAnswer) -> Shape:
     }
 
 
-def _error_shape(request: SyncGroupRequest, error: KafkaError, version: int) -> Shape:
-    return _shape(SyncAnswer(error.code))
+def _error_response(request: SyncGroupRequest, error: KafkaError, version: int) -> Shape:
+    return _build_response(SyncAnswer(error.code))
 
 
-@api(ApiKey.SYNC_GROUP, on_error=_error_shape)
+@api(ApiKey.SYNC_GROUP, on_error=_error_response)
 def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Return a member's assignment."""
     protocol_type = optional(request, "protocol_type", None)
@@ -57,11 +57,13 @@ def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[S
         optional(request, "group_instance_id", None),
         protocol_type,
         protocol_name,
-        tuple((each.member_id, each.assignment) for each in request.assignments),
+        tuple(
+            (assignment.member_id, assignment.assignment) for assignment in request.assignments
+        ),
     )
     answer: Deferred[SyncAnswer] = Deferred()
     written = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
     )
     respond_on_failure(written, answer, SyncAnswer)
-    return map_deferred(answer, _shape)
+    return map_deferred(answer, _build_response)

@@ -15,7 +15,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import NOT_ASKED, check_permission, shown_operations
+from minikafka.broker.apis.permissions import (
+    NOT_ASKED,
+    authorized_operations_field,
+    check_permission,
+)
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -29,45 +33,54 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeGroupsRequest
 
 
-def _error_shape(request: DescribeGroupsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: DescribeGroupsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "groups": [
-            _shape(DescribedGroup(group_id, ""), NOT_ASKED, error)
+            _group_result(DescribedGroup(group_id, ""), NOT_ASKED, error)
             for group_id in request.groups
         ]
     }
 
 
-@api(ApiKey.DESCRIBE_GROUPS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_GROUPS, on_error=_error_response)
 def describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
     """Describe groups and their members."""
-    asked = optional(request, "include_authorized_operations", False)
-    return {"groups": [_group(each, context, asked=asked) for each in request.groups]}
+    is_requested = optional(request, "include_authorized_operations", False)
+    return {
+        "groups": [
+            _describe_group(group_id, context, is_requested=is_requested)
+            for group_id in request.groups
+        ]
+    }
 
 
-def _group(group_id: str, context: RequestContext, *, asked: bool) -> Shape:
+def _describe_group(group_id: str, context: RequestContext, *, is_requested: bool) -> Shape:
     """Describe a group.
 
     Args:
-        asked: True if the client asks for the operations that it may do.
+        is_requested: True if the client requested its authorized operations.
     """
-    operations = shown_operations(context, ResourceType.GROUP, group_id, asked=asked)
+    operations = authorized_operations_field(
+        context, ResourceType.GROUP, group_id, is_requested=is_requested
+    )
     try:
         check_permission(context, Operation.DESCRIBE, ResourceType.GROUP, group_id)
-        found = context.broker.groups.of(group_id).read(
+        group = context.broker.groups.runner_for(group_id).read(
             lambda coordinator: coordinator.describe_group(group_id)
         )
     except KafkaError as error:
         if error.code != ErrorCode.GROUP_ID_NOT_FOUND:
-            return _shape(DescribedGroup(group_id, ""), NOT_ASKED, error)
+            return _group_result(DescribedGroup(group_id, ""), NOT_ASKED, error)
         dead = DescribedGroup(group_id, GroupState.DEAD.value)
         if context.api_version >= 6:
-            return _shape(dead, NOT_ASKED, error)
-        return _shape(dead, operations)
-    return _shape(found, operations)
+            return _group_result(dead, NOT_ASKED, error)
+        return _group_result(dead, operations)
+    return _group_result(group, operations)
 
 
-def _shape(group: DescribedGroup, operations: int, error: KafkaError | None = None) -> Shape:
+def _group_result(
+    group: DescribedGroup, operations: int, error: KafkaError | None = None
+) -> Shape:
     return {
         **error_fields(error),
         "group_id": group.group_id,

@@ -29,8 +29,8 @@ if TYPE_CHECKING:
 @api(ApiKey.LIST_GROUPS, on_error=error_only)
 def list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
     """Return the groups that this broker coordinates and the client may describe."""
-    states = [each.strip().lower() for each in optional(request, "states_filter", ())]
-    types = [each.strip().lower() for each in optional(request, "types_filter", ())]
+    states = [state.strip().lower() for state in optional(request, "states_filter", ())]
+    types = [group_type.strip().lower() for group_type in optional(request, "types_filter", ())]
     sees_all = context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     groups: list[ListedGroup] = []
     for partition in context.broker.groups.all():

@@ -21,7 +21,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.apis.rejected_logins import rejected
+from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.sasl.sasl_session import SaslSession
@@ -42,4 +42,4 @@ async def sasl_handshake(request: SaslHandshakeRequest, context: RequestContext)
     if session.select_mechanism(request.mechanism, raw_tokens=context.api_version == 0):
         return response
     code = ErrorCode.UNSUPPORTED_SASL_MECHANISM
-    return await rejected({**response, "error_code": code}, context)
+    return await delay_and_disconnect({**response, "error_code": code}, context)

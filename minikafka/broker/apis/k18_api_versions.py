@@ -51,7 +51,7 @@ def api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
         and _SOFTWARE.fullmatch(request.client_software_version)
     ):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
-    _check_reached(request, context)
+    _check_intended_broker(request, context)
     if context.api_version >= 3 and context.connection_id:
         # Client metrics subscriptions can match it (KIP-714).
         context.broker.clients.software[context.connection_id] = (
@@ -64,10 +64,12 @@ def api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
     # In Kafka the epoch is the offset of the last applied metadata record, inclusive. A broker
     # with ZooKeeper has none.
     epoch = image.offset - 1 if levels else 0
-    return _answer(release, context.api_version, epoch, levels, bool(image.client_metrics))
+    return _cached_response(
+        release, context.api_version, epoch, levels, bool(image.client_metrics)
+    )
 
 
-def _check_reached(request: ApiVersionsRequest, context: RequestContext) -> None:
+def _check_intended_broker(request: ApiVersionsRequest, context: RequestContext) -> None:
     """Raise KafkaError if the request names another broker, or only one of the two ids."""
     cluster_id = optional(request, "cluster_id", None)
     node_id = optional(request, "node_id", -1)
@@ -80,7 +82,7 @@ def _check_reached(request: ApiVersionsRequest, context: RequestContext) -> None
 
 
 @lru_cache(maxsize=16)
-def _answer(
+def _cached_response(
     release: str,
     version: int,
     epoch: Offset,
@@ -92,7 +94,8 @@ def _answer(
     shape = {
         "error_code": ErrorCode.NONE,
         "api_keys": [
-            _row(*each) for each in (emulated.with_telemetry if telemetry else emulated.listed)
+            _version_range(*api_range)
+            for api_range in (emulated.with_telemetry if telemetry else emulated.listed)
         ],
         "finalized_features_epoch": epoch,
         "supported_features": [
@@ -115,9 +118,9 @@ def unsupported_version(release: Release) -> Shape:
     served = release.served[ApiKey.API_VERSIONS]
     return {
         "error_code": ErrorCode.UNSUPPORTED_VERSION,
-        "api_keys": [_row(ApiKey.API_VERSIONS, served[0], served[-1])],
+        "api_keys": [_version_range(ApiKey.API_VERSIONS, served[0], served[-1])],
     }
 
 
-def _row(key: int, lowest: int, highest: int) -> Shape:
+def _version_range(key: int, lowest: int, highest: int) -> Shape:
     return {"api_key": key, "min_version": lowest, "max_version": highest}

@@ -27,7 +27,7 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -46,14 +46,16 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import CreateTopicsRequest
 
 
-def _error_shape(request: CreateTopicsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: CreateTopicsRequest, error: KafkaError, version: int) -> Shape:
     # A topic that is named twice has one result.
     names = dict.fromkeys(topic.name for topic in request.topics)
     refused = (NewTopicResult(name, error.code, error.message) for name in names)
-    return {"topics": [_result(each) for each in refused]}
+    return {"topics": [_topic_result(result) for result in refused]}
 
 
-def _not_creatable(request: CreateTopicsRequest, context: RequestContext) -> Collection[str]:
+def _unauthorized_topics(
+    request: CreateTopicsRequest, context: RequestContext
+) -> Collection[str]:
     """Return the topics that the client may not create."""
     if context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         return ()
@@ -61,46 +63,52 @@ def _not_creatable(request: CreateTopicsRequest, context: RequestContext) -> Col
     counts = Counter(topic.name for topic in request.topics)
     once = [name for name, count in counts.items() if count == 1]
     once = [name for name in once if name != CLUSTER_METADATA_TOPIC]
-    return refused_topics(context, Operation.CREATE, once)
+    return unauthorized_topics(context, Operation.CREATE, once)
 
 
-@api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_shape)
+@api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_response)
 async def create_topics(request: CreateTopicsRequest, context: RequestContext) -> Shape:
     """Create topics; return a result for each."""
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
-    refused = _not_creatable(request, context)
+    refused = _unauthorized_topics(request, context)
     command = CreateTopics(
-        tuple(_topic(each) for each in request.topics if each.name not in refused),
+        tuple(_parse_topic(topic) for topic in request.topics if topic.name not in refused),
         validate_only=optional(request, "validate_only", False),
     )
     quota = PartitionQuota(context, strict_from=6)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.create_topics(command, quota.charge)
     )
-    created = [each.name for each in results if not each.error]
-    hidden = refused_topics(context, Operation.DESCRIBE_CONFIGS, created)
+    created = [result.name for result in results if not result.error]
+    hidden = unauthorized_topics(context, Operation.DESCRIBE_CONFIGS, created)
     code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     return {
         "throttle_time": quota.throttle_ms,
         "topics": [
-            *(_result(each, hidden=each.name in hidden) for each in results),
-            *(_result(NewTopicResult(name, code, "Authorization failed.")) for name in refused),
+            *(_topic_result(result, hidden=result.name in hidden) for result in results),
+            *(
+                _topic_result(NewTopicResult(name, code, "Authorization failed."))
+                for name in refused
+            ),
         ],
     }
 
 
-def _topic(topic: CreateTopicsRequest.CreatableTopic) -> NewTopic:
+def _parse_topic(topic: CreateTopicsRequest.CreatableTopic) -> NewTopic:
     return NewTopic(
         topic.name,
         topic.num_partitions,
         topic.replication_factor,
-        tuple((each.partition_index, each.broker_ids) for each in topic.assignments),
-        tuple((each.name, each.value) for each in topic.configs),
+        tuple(
+            (assignment.partition_index, assignment.broker_ids)
+            for assignment in topic.assignments
+        ),
+        tuple((config.name, config.value) for config in topic.configs),
     )
 
 
-def _result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
+def _topic_result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
     """Return the result for one topic.
 
     Args:
@@ -119,11 +127,11 @@ def _result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
         "error_message": result.message,
         "num_partitions": result.num_partitions,
         "replication_factor": result.replication_factor,
-        "configs": [_config(each) for each in result.configs],
+        "configs": [_config_shape(config) for config in result.configs],
     }
 
 
-def _config(entry: ConfigEntry) -> Shape:
+def _config_shape(entry: ConfigEntry) -> Shape:
     return {
         "name": entry.name,
         "value": entry.value,

@@ -33,16 +33,16 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteTopicsRequest
 
 
-def _error_shape(request: DeleteTopicsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: DeleteTopicsRequest, error: KafkaError, version: int) -> Shape:
     # Kafka sends no message if the whole request fails.
     refused = dict.fromkeys(
         DeletedTopic(topic.name, topic.topic_id, error.code)
-        for topic in _topics(request, version)
+        for topic in _requested_topics(request, version)
     )
-    return {"responses": [_result(each) for each in refused]}
+    return {"responses": [_topic_result(result) for result in refused]}
 
 
-def _refusal(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
+def _authorization_error(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
     """Return the error if the client may not delete a topic, or None.
 
     The error for an id has the name of the topic only if the client may describe the topic.
@@ -62,7 +62,7 @@ def _refusal(topic: TopicRef, context: RequestContext) -> DeletedTopic | None:
     return DeletedTopic(shown, topic.topic_id, error.code, error.message)
 
 
-@api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_shape)
+@api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_response)
 async def delete_topics(request: DeleteTopicsRequest, context: RequestContext) -> Shape:
     """Delete topics; return a result for each."""
     if not context.broker.config.delete_topic_enable:
@@ -72,31 +72,31 @@ async def delete_topics(request: DeleteTopicsRequest, context: RequestContext) -
         )
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
-    topics = _topics(request, context.api_version)
+    topics = _requested_topics(request, context.api_version)
     refused: dict[TopicRef, DeletedTopic] = {}
     if not context.may(Operation.DELETE, ResourceType.CLUSTER, CLUSTER_NAME):
         # The controller refuses topics that are named twice.
-        once = [each for each, count in Counter(topics).items() if count == 1]
-        found = ((each, _refusal(each, context)) for each in once)
-        refused = {each: error for each, error in found if error is not None}
-    command = DeleteTopics(tuple(each for each in topics if each not in refused))
+        once = [topic for topic, count in Counter(topics).items() if count == 1]
+        refusals = ((topic, _authorization_error(topic, context)) for topic in once)
+        refused = {topic: error for topic, error in refusals if error is not None}
+    command = DeleteTopics(tuple(topic for topic in topics if topic not in refused))
     quota = PartitionQuota(context, strict_from=5)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.delete_topics(command, quota.charge)
     )
     return {
         "throttle_time": quota.throttle_ms,
-        "responses": [_result(each) for each in (*results, *refused.values())],
+        "responses": [_topic_result(result) for result in (*results, *refused.values())],
     }
 
 
-def _topics(request: DeleteTopicsRequest, version: int) -> tuple[TopicRef, ...]:
+def _requested_topics(request: DeleteTopicsRequest, version: int) -> tuple[TopicRef, ...]:
     if version < 6:
         return tuple(TopicRef(name) for name in request.topic_names)
-    return tuple(TopicRef(each.name, each.topic_id or ZERO_ID) for each in request.topics)
+    return tuple(TopicRef(topic.name, topic.topic_id or ZERO_ID) for topic in request.topics)
 
 
-def _result(result: DeletedTopic) -> Shape:
+def _topic_result(result: DeletedTopic) -> Shape:
     return {
         "name": result.name,
         "topic_id": result.topic_id,

@@ -32,18 +32,18 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteRecordsRequest
 
 
-def _result(index: int, code: ErrorCode, low_watermark: Offset = NO_OFFSET) -> Shape:
+def _partition_result(index: int, code: ErrorCode, low_watermark: Offset = NO_OFFSET) -> Shape:
     return {"partition_index": index, "low_watermark": low_watermark, "error_code": code}
 
 
-def _error_shape(request: DeleteRecordsRequest, error: KafkaError, version: int) -> Shape:
-    def partition_error(topic: str, asked: DeleteRecordsRequest.Partition) -> Shape:
-        return _result(asked.partition_index, error.code)
+def _error_response(request: DeleteRecordsRequest, error: KafkaError, version: int) -> Shape:
+    def partition_error(topic: str, partition: DeleteRecordsRequest.Partition) -> Shape:
+        return _partition_result(partition.partition_index, error.code)
 
     return {"topics": partition_results(request.topics, partition_error)}
 
 
-@api(ApiKey.DELETE_RECORDS, on_error=_error_shape)
+@api(ApiKey.DELETE_RECORDS, on_error=_error_response)
 async def delete_records(request: DeleteRecordsRequest, context: RequestContext) -> Shape:
     """Delete the records below an offset; return the low watermark of each partition.
 
@@ -51,23 +51,23 @@ async def delete_records(request: DeleteRecordsRequest, context: RequestContext)
     without a response.
     """
     offsets = {
-        TopicPartition(topic.name, asked.partition_index): asked.offset
+        TopicPartition(topic.name, partition.partition_index): partition.offset
         for topic in request.topics
-        for asked in topic.partitions
+        for partition in topic.partitions
     }
     deadline_ms = context.received_ms + to_ms(request.timeout)
     started = {
-        partition: _start(partition, offset, deadline_ms, context)
+        partition: _start_deletion(partition, offset, deadline_ms, context)
         for partition, offset in offsets.items()
     }
     results = [
-        (partition.topic, await _finish(partition, waiting, context))
+        (partition.topic, await _await_deletion(partition, waiting, context))
         for partition, waiting in started.items()
     ]
     return {"topics": by_topic(results)}
 
 
-def _start(
+def _start_deletion(
     partition: TopicPartition, offset: Offset, deadline_ms: int, context: RequestContext
 ) -> Deferred[Offset] | ErrorCode:
     if not context.may(Operation.DELETE, ResourceType.TOPIC, partition.topic):
@@ -84,16 +84,16 @@ def _start(
         return error.code
 
 
-async def _finish(
+async def _await_deletion(
     partition: TopicPartition, waiting: Deferred[Offset] | ErrorCode, context: RequestContext
 ) -> Shape:
     index = partition.partition
     if isinstance(waiting, ErrorCode):
-        return _result(index, waiting)
+        return _partition_result(index, waiting)
     try:
-        return _result(index, ErrorCode.NONE, await wait_for(waiting))
+        return _partition_result(index, ErrorCode.NONE, await wait_for(waiting))
     except KafkaError as error:
         leader = context.broker.replicas.partition(partition)
         if error.code is ErrorCode.REQUEST_TIMED_OUT and leader is not None and leader.leader:
-            return _result(index, error.code, leader.leader.low_watermark())
-        return _result(index, error.code)
+            return _partition_result(index, error.code, leader.leader.low_watermark())
+        return _partition_result(index, error.code)

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, shown_error
+from minikafka.broker.apis.registry import api, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
@@ -33,9 +33,9 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import InitProducerIdRequest
 
 
-def _error_shape(request: InitProducerIdRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: InitProducerIdRequest, error: KafkaError, version: int) -> Shape:
     return {
-        "error_code": shown_error(error.code, version >= 4),
+        "error_code": downgrade_fenced_error(error.code, version >= 4),
         "producer_id": NO_PRODUCER_ID,
         "producer_epoch": NO_PRODUCER_EPOCH,
     }
@@ -49,7 +49,7 @@ def _check_permission(transactional_id: str | None, context: RequestContext) -> 
         context.require(Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, CLUSTER_NAME)
 
 
-@api(ApiKey.INIT_PRODUCER_ID, on_error=_error_shape)
+@api(ApiKey.INIT_PRODUCER_ID, on_error=_error_response)
 async def init_producer_id(request: InitProducerIdRequest, context: RequestContext) -> Shape:
     """Return a producer id and epoch."""
     _check_permission(request.transactional_id, context)
@@ -71,7 +71,7 @@ async def init_producer_id(request: InitProducerIdRequest, context: RequestConte
     )
     check_init_request(command, context.broker.config.transaction_max_timeout_ms)
     context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
-    answer = await context.broker.transactions.write_with_id(
+    answer = await context.broker.transactions.write_with_producer_id(
         command.transactional_id,
         lambda machine, new_id, now: machine.init_producer_id(command, new_id, now),
     )

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import OffsetForLeaderEpochRequest
 
 
-def _result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Shape:
+def _partition_result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Shape:
     return {
         "error_code": code,
         "partition": partition,
@@ -38,48 +38,48 @@ def _result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Sha
     }
 
 
-def _error_shape(
+def _error_response(
     request: OffsetForLeaderEpochRequest, error: KafkaError, version: int
 ) -> Shape:
-    def refused(
-        topic: str, asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
+    def partition_error(
+        topic: str, query: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
     ) -> Shape:
-        return _result(asked.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
+        return _partition_result(query.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
 
-    return {"topics": partition_results(request.topics, refused, name="topic")}
+    return {"topics": partition_results(request.topics, partition_error, name="topic")}
 
 
-@api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_shape)
+@api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_response)
 def offset_for_leader_epoch(
     request: OffsetForLeaderEpochRequest, context: RequestContext
 ) -> Shape:
     """Return the end offset of each requested leader epoch."""
     is_broker = context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
 
-    def result(
-        topic: str, asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
+    def look_up_partition(
+        topic: str, query: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
     ) -> Shape:
         if is_broker or context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic):
-            return _end_of_epoch(topic, asked, context)
+            return _look_up_epoch_end(topic, query, context)
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
-        return _result(asked.partition, code, NO_LEADER_EPOCH, NO_OFFSET)
+        return _partition_result(query.partition, code, NO_LEADER_EPOCH, NO_OFFSET)
 
-    return {"topics": partition_results(request.topics, result, name="topic")}
+    return {"topics": partition_results(request.topics, look_up_partition, name="topic")}
 
 
-def _end_of_epoch(
+def _look_up_epoch_end(
     topic: str,
-    asked: OffsetForLeaderEpochRequest.OffsetForLeaderPartition,
+    query: OffsetForLeaderEpochRequest.OffsetForLeaderPartition,
     context: RequestContext,
 ) -> Shape:
-    partition = TopicPartition(topic, asked.partition)
+    partition = TopicPartition(topic, query.partition)
     try:
-        current = optional(asked, "current_leader_epoch", NO_LEADER_EPOCH)
+        current = optional(query, "current_leader_epoch", NO_LEADER_EPOCH)
         log = context.broker.replicas.leader(partition, current).log
         if current < NO_LEADER_EPOCH:
             # In Fetch any negative epoch means "unknown"; here only -1 does.
             raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
     except KafkaError as error:
-        return _result(asked.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
-    epoch, end_offset = log.epochs.end_offset_for(asked.leader_epoch, log.log_end_offset)
-    return _result(asked.partition, ErrorCode.NONE, epoch, end_offset)
+        return _partition_result(query.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
+    epoch, end_offset = log.epochs.end_offset_for(query.leader_epoch, log.log_end_offset)
+    return _partition_result(query.partition, ErrorCode.NONE, epoch, end_offset)

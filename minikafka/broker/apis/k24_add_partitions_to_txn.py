@@ -19,7 +19,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import unknown_partitions
-from minikafka.broker.apis.registry import api, shown_error
+from minikafka.broker.apis.registry import api, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 _BATCHED_FROM = 4
 
 
-def _partitions(
+def _requested_partitions(
     topics: Sequence[AddPartitionsToTxnRequest.Topic],
 ) -> tuple[TopicPartition, ...]:
     return tuple(
@@ -46,7 +46,7 @@ def _partitions(
     )
 
 
-def _topics(
+def _topic_results(
     topics: Sequence[AddPartitionsToTxnRequest.Topic], codes: Mapping[TopicPartition, ErrorCode]
 ) -> list[Shape]:
     return [
@@ -64,15 +64,17 @@ def _topics(
     ]
 
 
-def _error_shape(request: AddPartitionsToTxnRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(
+    request: AddPartitionsToTxnRequest, error: KafkaError, version: int
+) -> Shape:
     if version >= _BATCHED_FROM:
         return {"error_code": error.code}
     topics = request.v3_and_below_topics
-    codes = dict.fromkeys(_partitions(topics), error.code)
-    return {"results_by_topic_v3_and_below": _topics(topics, codes)}
+    codes = dict.fromkeys(_requested_partitions(topics), error.code)
+    return {"results_by_topic_v3_and_below": _topic_results(topics, codes)}
 
 
-@api(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_shape)
+@api(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_response)
 async def add_partitions_to_txn(
     request: AddPartitionsToTxnRequest, context: RequestContext
 ) -> Shape:
@@ -89,31 +91,33 @@ async def add_partitions_to_txn(
             ProducerIdentity(
                 request.v3_and_below_producer_id, request.v3_and_below_producer_epoch
             ),
-            _partitions(topics),
+            _requested_partitions(topics),
         )
-        codes = await _change_or_check(command, context)
-        return {"results_by_topic_v3_and_below": _topics(topics, codes)}
+        codes = await _add_or_verify_partitions(command, context)
+        return {"results_by_topic_v3_and_below": _topic_results(topics, codes)}
     # Since this version only brokers send the request.
     context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
     results = []
-    for asked in request.transactions:
+    for transaction in request.transactions:
         command = AddPartitions(
-            asked.transactional_id,
-            ProducerIdentity(asked.producer_id, asked.producer_epoch),
-            _partitions(asked.topics),
+            transaction.transactional_id,
+            ProducerIdentity(transaction.producer_id, transaction.producer_epoch),
+            _requested_partitions(transaction.topics),
             V2,
         )
-        codes = await _change_or_check(command, context, verify_only=asked.verify_only)
+        codes = await _add_or_verify_partitions(
+            command, context, verify_only=transaction.verify_only
+        )
         results.append(
             {
-                "transactional_id": asked.transactional_id,
-                "topic_results": _topics(asked.topics, codes),
+                "transactional_id": transaction.transactional_id,
+                "topic_results": _topic_results(transaction.topics, codes),
             }
         )
     return {"error_code": ErrorCode.NONE, "results_by_transaction": results}
 
 
-async def _change_or_check(
+async def _add_or_verify_partitions(
     command: AddPartitions, context: RequestContext, *, verify_only: bool = False
 ) -> Mapping[TopicPartition, ErrorCode]:
     """Return an error for each partition; none is attempted if one is refused.
@@ -123,10 +127,10 @@ async def _change_or_check(
     refused = unknown_partitions(context.broker.image, command.partitions)
     if context.api_version < _BATCHED_FROM:
         refused |= {
-            each: ErrorCode.TOPIC_AUTHORIZATION_FAILED
-            for each in command.partitions
-            if is_internal_topic(each.topic)
-            or not context.may(Operation.WRITE, ResourceType.TOPIC, each.topic)
+            partition: ErrorCode.TOPIC_AUTHORIZATION_FAILED
+            for partition in command.partitions
+            if is_internal_topic(partition.topic)
+            or not context.may(Operation.WRITE, ResourceType.TOPIC, partition.topic)
         }
     if refused:
         codes = dict.fromkeys(command.partitions, ErrorCode.OPERATION_NOT_ATTEMPTED)
@@ -135,14 +139,16 @@ async def _change_or_check(
     key = command.transactional_id
     try:
         if verify_only:
-            verified = transactions.of(key).read_stable(
-                lambda each: each.verify_partitions(command)
+            verified = transactions.runner_for(key).read_stable(
+                lambda coordinator: coordinator.verify_partitions(command)
             )
             return await wait_for(verified)
         await wait_for(
-            transactions.write(key, lambda each, now: each.add_partitions(command, now))
+            transactions.write(
+                key, lambda coordinator, now: coordinator.add_partitions(command, now)
+            )
         )
     except KafkaError as error:
-        code = shown_error(error.code, context.api_version >= 2)
+        code = downgrade_fenced_error(error.code, context.api_version >= 2)
         return dict.fromkeys(command.partitions, code)
     return dict.fromkeys(command.partitions, ErrorCode.NONE)

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, shown_error
+from minikafka.broker.apis.registry import api, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AddOffsetsToTxnRequest
 
 
-def _error_shape(request: AddOffsetsToTxnRequest, error: KafkaError, version: int) -> Shape:
-    return {"error_code": shown_error(error.code, version >= 2)}
+def _error_response(request: AddOffsetsToTxnRequest, error: KafkaError, version: int) -> Shape:
+    return {"error_code": downgrade_fenced_error(error.code, version >= 2)}
 
 
-@api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_shape)
+@api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_response)
 async def add_offsets_to_txn(request: AddOffsetsToTxnRequest, context: RequestContext) -> Shape:
     """Add a group's offsets to a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)

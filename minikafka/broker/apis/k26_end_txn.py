@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, shown_error
+from minikafka.broker.apis.registry import api, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -33,11 +33,11 @@ if TYPE_CHECKING:
 _V2_FROM = 5
 
 
-def _error_shape(request: EndTxnRequest, error: KafkaError, version: int) -> Shape:
-    return {"error_code": shown_error(error.code, version >= 2)}
+def _error_response(request: EndTxnRequest, error: KafkaError, version: int) -> Shape:
+    return {"error_code": downgrade_fenced_error(error.code, version >= 2)}
 
 
-@api(ApiKey.END_TXN, on_error=_error_shape)
+@api(ApiKey.END_TXN, on_error=_error_response)
 async def end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
     """Commit or abort a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
@@ -48,7 +48,7 @@ async def end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
         V2 if context.api_version >= _V2_FROM else 0,
     )
     context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
-    identity = await context.broker.transactions.write_with_id(
+    identity = await context.broker.transactions.write_with_producer_id(
         command.transactional_id,
         lambda machine, new_id, now: machine.end_transaction(command, new_id, now),
     )

@@ -40,68 +40,76 @@ if TYPE_CHECKING:
 _EPOCH_MAX = 2**15 - 1
 
 
-def _shape(
+def _build_response(
     request: WriteTxnMarkersRequest,
     code: Callable[[WriteTxnMarkersRequest.WritableTxnMarker, str, int], ErrorCode],
 ) -> Shape:
     """Return a response in which each partition has `code(marker, topic, index)`."""
 
-    def results(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> list[Shape]:
-        def result(topic: str, index: int) -> Shape:
+    def topic_results(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> list[Shape]:
+        def partition_result(topic: str, index: int) -> Shape:
             return {"partition_index": index, "error_code": code(marker, topic, index)}
 
-        return partition_results(marker.topics, result, "partition_indexes")
+        return partition_results(marker.topics, partition_result, "partition_indexes")
 
     return {
         "markers": [
-            {"producer_id": marker.producer_id, "topics": results(marker)}
+            {"producer_id": marker.producer_id, "topics": topic_results(marker)}
             for marker in request.markers
         ]
     }
 
 
-def _error_shape(request: WriteTxnMarkersRequest, error: KafkaError, version: int) -> Shape:
-    return _shape(request, lambda *_: error.code)
+def _error_response(request: WriteTxnMarkersRequest, error: KafkaError, version: int) -> Shape:
+    return _build_response(request, lambda *_: error.code)
 
 
-@api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_shape)
+@api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_response)
 async def write_txn_markers(request: WriteTxnMarkersRequest, context: RequestContext) -> Shape:
     """Write the markers of ended transactions."""
     require_cluster(context, Operation.ALTER, Operation.CLUSTER_ACTION)
-    asked = [
-        (marker, topic, index, _written(marker, TopicPartition(topic.name, index), context))
+    writes = [
+        (
+            marker,
+            topic,
+            index,
+            _start_marker_write(marker, TopicPartition(topic.name, index), context),
+        )
         for marker in request.markers
         for topic in marker.topics
         for index in topic.partition_indexes
     ]
     codes = {
-        (_name(marker), topic.name, index): await _code(answer)
-        for marker, topic, index, answer in asked
+        (_producer_id_and_epoch(marker), topic.name, index): await _await_error_code(answer)
+        for marker, topic, index, answer in writes
     }
-    return _shape(request, lambda marker, topic, index: codes[_name(marker), topic, index])
+    return _build_response(
+        request,
+        lambda marker, topic, index: codes[_producer_id_and_epoch(marker), topic, index],
+    )
 
 
-def _name(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> tuple[int, int]:
+def _producer_id_and_epoch(marker: WriteTxnMarkersRequest.WritableTxnMarker) -> tuple[int, int]:
     """Return the key that distinguishes the markers of a request."""
     return marker.producer_id, marker.producer_epoch
 
 
-def _written(
+def _start_marker_write(
     marker: WriteTxnMarkersRequest.WritableTxnMarker,
     partition: TopicPartition,
     context: RequestContext,
 ) -> Deferred[ErrorCode] | ErrorCode:
     end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
     try:
-        producer = _name(marker)
+        producer = _producer_id_and_epoch(marker)
         if optional(marker, "transaction_version", 0) >= V2:
-            _check_late(context.broker, partition, producer)
+            _reject_late_marker(context.broker, partition, producer)
         return _write_marker(context.broker, partition, producer, end_marker)
     except KafkaError as error:
         return error.code
 
 
-def _check_late(
+def _reject_late_marker(
     broker: Broker, topic_partition: TopicPartition, producer: tuple[ProducerId, int]
 ) -> None:
     """Raise KafkaError if the marker belongs to an earlier transaction than the open one.
@@ -110,7 +118,7 @@ def _check_late(
     transaction.
     """
     producer_id, epoch = producer
-    log = broker.replicas.leading(*topic_partition).log
+    log = broker.replicas.get_leader_partition(*topic_partition).log
     entry = log.producers.entries.get(producer_id)
     if entry is None or entry.transaction_start is None:
         return
@@ -135,9 +143,9 @@ def _write_marker(
             TRANSACTION_COORDINATOR_FENCED; nothing was written.
     """
     topic, index = topic_partition
-    partition = broker.replicas.leading(topic, index)
+    partition = broker.replicas.get_leader_partition(topic, index)
     # The group coordinator needs the marker to commit or drop the transaction's offsets.
-    groups = broker.groups.at(index) if topic == broker.groups.topic else None
+    groups = broker.groups.runner_at(index) if topic == broker.groups.topic else None
     leader = partition.leader
     assert leader is not None
     timestamp_ms = broker.clock.wall_ms()
@@ -146,29 +154,32 @@ def _write_marker(
     end_offset = info.last_offset + 1
     tenure = leader.tenure
     if groups is not None:
-        groups.appended((TransactionEnded(producer[0], marker.committed),), end_offset)
+        groups.on_appended((TransactionEnded(producer[0], marker.committed),), end_offset)
 
-    def is_decided() -> bool:
-        now = partition.leader
+    def is_replicated_or_deposed() -> bool:
+        current_leader = partition.leader
         return (
-            now is None
-            or now.tenure is not tenure
+            current_leader is None
+            or current_leader.tenure is not tenure
             or partition.log.high_watermark >= end_offset
         )
 
-    def code(in_time: bool) -> ErrorCode:
-        now = partition.leader
+    def final_error_code(in_time: bool) -> ErrorCode:
+        current_leader = partition.leader
         if not in_time:
             return ErrorCode.REQUEST_TIMED_OUT
-        if now is None or now.tenure is not tenure:
+        if current_leader is None or current_leader.tenure is not tenure:
             return ErrorCode.NOT_LEADER_OR_FOLLOWER
-        return now.acks_error()
+        return current_leader.acks_error()
 
-    broker.replicas.appended(partition, -1)
+    broker.replicas.on_appended(partition, -1)
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
     conditions = (partition.high_watermark_moved,)
-    return map_deferred(broker.purgatory.wait(is_decided, conditions, deadline_ms), code)
+    return map_deferred(
+        broker.purgatory.wait(is_replicated_or_deposed, conditions, deadline_ms),
+        final_error_code,
+    )
 
 
-async def _code(answer: Deferred[ErrorCode] | ErrorCode) -> ErrorCode:
+async def _await_error_code(answer: Deferred[ErrorCode] | ErrorCode) -> ErrorCode:
     return answer if isinstance(answer, ErrorCode) else await wait_for(answer)

@@ -19,11 +19,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
-from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_refused
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_runner import coordinator_error
-from minikafka.broker.coordinators.transaction_verification import unverified
+from minikafka.broker.coordinators.transaction_verification import transaction_to_verify
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import CommitOffsets, PartitionResult
@@ -44,31 +44,33 @@ _NO_GENERATION = -1
 _TOO_LARGE = (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE)
 
 
-@api(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_refused)
+@api(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_error_response)
 async def txn_offset_commit(request: TxnOffsetCommitRequest, context: RequestContext) -> Shape:
     """Commit a group's offsets in a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     offsets = OffsetsInRequest(request, context)
-    if not offsets.wanted:
+    if not offsets.to_commit:
         return offsets.response()
-    command = offsets.command(
+    command = offsets.build_command(
         optional(request, "generation_id", _NO_GENERATION),
         speaks_epochs=context.api_version >= _EPOCHS_FROM,
         producer=(request.producer_id, request.producer_epoch),
     )
     try:
-        return offsets.committed(await _commit(request.transactional_id, command, context))
+        return offsets.response_with_results(
+            await _commit_offsets(request.transactional_id, command, context)
+        )
     except KafkaError as error:
-        return offsets.refused(error.code)
+        return offsets.error_response(error.code)
 
 
-async def _commit(
+async def _commit_offsets(
     transactional_id: str, command: CommitOffsets, context: RequestContext
 ) -> tuple[PartitionResult, ...]:
     check_group_id(command.group_id)
     groups = context.broker.groups
-    await _verify(transactional_id, command, context)
+    await _verify_transaction(transactional_id, command, context)
     try:
         answer = groups.write(
             command.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
@@ -80,7 +82,7 @@ async def _commit(
         raise
 
 
-async def _verify(
+async def _verify_transaction(
     transactional_id: str, command: CommitOffsets, context: RequestContext
 ) -> None:
     """Verify that the group is part of the transaction, unless the log shows it already."""
@@ -90,12 +92,14 @@ async def _verify(
     config = broker.image.broker_config()
     if not adds and not config.value("transaction.partition.verification.enable"):
         return
-    asked = unverified(broker.groups.of(command.group_id).partition, *command.producer)
-    if asked is None:
+    transaction = transaction_to_verify(
+        broker.groups.runner_for(command.group_id).partition, *command.producer
+    )
+    if transaction is None:
         return
     like_produce = _PRODUCE_VERSIONS.get(context.api_version, _PRODUCE_BEFORE)
-    refusals = await broker.verifier.verify(transactional_id, (asked,), like_produce)
+    refusals = await broker.verifier.verify(transactional_id, (transaction,), like_produce)
     for refusal in refusals.values():
         raise KafkaError(coordinator_error(refusal.code))
     if not adds:
-        asked.check()
+        transaction.check_not_ended()

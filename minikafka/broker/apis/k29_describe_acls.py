@@ -33,9 +33,9 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.DESCRIBE_ACLS, on_error=error_and_message)
-def describe(request: DescribeAclsRequest, context: RequestContext) -> Shape:
+def handle_describe_acls(request: DescribeAclsRequest, context: RequestContext) -> Shape:
     """Return the matching ACLs by resource."""
-    wanted = AclFilter(
+    acl_filter = AclFilter(
         request.resource_type_filter,
         request.resource_name_filter,
         optional(request, "pattern_type_filter", PatternType.LITERAL),
@@ -44,14 +44,19 @@ def describe(request: DescribeAclsRequest, context: RequestContext) -> Shape:
         request.operation,
         request.permission_type,
     )
-    if 0 in (wanted.resource_type, wanted.pattern_type, wanted.operation, wanted.permission):
-        raise CloseConnection(f"DescribeAclsRequest contains UNKNOWN elements: {wanted}")
+    if 0 in (
+        acl_filter.resource_type,
+        acl_filter.pattern_type,
+        acl_filter.operation,
+        acl_filter.permission,
+    ):
+        raise CloseConnection(f"DescribeAclsRequest contains UNKNOWN elements: {acl_filter}")
     require_cluster(context, Operation.DESCRIBE)
     if context.broker.authorizer is None:
         raise KafkaError(
             ErrorCode.SECURITY_DISABLED, "No Authorizer is configured on the broker"
         )
-    found = describe_acls(context.broker.image, wanted)
+    matching_acls = describe_acls(context.broker.image, acl_filter)
     pattern = attrgetter("resource_type", "resource_name", "pattern_type")
     return {
         "error_message": "",  # not null, as in Kafka
@@ -70,6 +75,6 @@ def describe(request: DescribeAclsRequest, context: RequestContext) -> Shape:
                     for acl in acls
                 ],
             }
-            for (kind, name, pattern_type), acls in groupby(found, pattern)
+            for (kind, name, pattern_type), acls in groupby(matching_acls, pattern)
         ],
     }

@@ -30,35 +30,35 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import CreateAclsRequest
 
 
-def _error_shape(request: CreateAclsRequest, error: KafkaError, version: int) -> Shape:
-    return {"results": [_result(error)] * len(request.creations)}
+def _error_response(request: CreateAclsRequest, error: KafkaError, version: int) -> Shape:
+    return {"results": [_creation_result(error)] * len(request.creations)}
 
 
-def _result(error: KafkaError | None) -> Shape:
+def _creation_result(error: KafkaError | None) -> Shape:
     if error is None:
         return {"error_code": ErrorCode.NONE, "error_message": ""}  # not null, as in Kafka
     return {"error_code": error.code, "error_message": error.message}
 
 
-@api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_shape)
-async def create(request: CreateAclsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_response)
+async def handle_create_acls(request: CreateAclsRequest, context: RequestContext) -> Shape:
     """Create ACLs; return a result for each."""
     require_cluster(context, Operation.ALTER)
     if context.broker.authorizer is None:
         raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
-    wanted = tuple(
+    acls = tuple(
         Acl(
-            int(each.resource_type),
-            each.resource_name,
-            optional(each, "resource_pattern_type", PatternType.LITERAL),
-            each.principal,
-            each.host,
-            int(each.operation),
-            int(each.permission_type),
+            int(creation.resource_type),
+            creation.resource_name,
+            optional(creation, "resource_pattern_type", PatternType.LITERAL),
+            creation.principal,
+            creation.host,
+            int(creation.operation),
+            int(creation.permission_type),
         )
-        for each in request.creations
+        for creation in request.creations
     )
     results = await context.broker.quorum.decide(
-        lambda controller, _: create_acls(controller.image, wanted)
+        lambda controller, _: create_acls(controller.image, acls)
     )
-    return {"results": [_result(each) for each in results]}
+    return {"results": [_creation_result(result) for result in results]}

@@ -30,12 +30,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteAclsRequest
 
 
-def _error_shape(request: DeleteAclsRequest, error: KafkaError, version: int) -> Shape:
-    refused = _result(AclDeletion((), error.code, error.message))
+def _error_response(request: DeleteAclsRequest, error: KafkaError, version: int) -> Shape:
+    refused = _filter_result(AclDeletion((), error.code, error.message))
     return {"filter_results": [refused] * len(request.filters)}
 
 
-def _result(deletion: AclDeletion) -> Shape:
+def _filter_result(deletion: AclDeletion) -> Shape:
     return {
         "error_code": deletion.error,
         "error_message": deletion.message,
@@ -55,25 +55,25 @@ def _result(deletion: AclDeletion) -> Shape:
     }
 
 
-@api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_shape)
-async def delete(request: DeleteAclsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_response)
+async def handle_delete_acls(request: DeleteAclsRequest, context: RequestContext) -> Shape:
     """Delete ACLs; return a result for each filter."""
     require_cluster(context, Operation.ALTER)
     if context.broker.authorizer is None:
         raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
     filters = tuple(
         AclFilter(
-            int(each.resource_type_filter),
-            each.resource_name_filter,
-            optional(each, "pattern_type_filter", PatternType.LITERAL),
-            each.principal_filter,
-            each.host_filter,
-            int(each.operation),
-            int(each.permission_type),
+            int(acl_filter.resource_type_filter),
+            acl_filter.resource_name_filter,
+            optional(acl_filter, "pattern_type_filter", PatternType.LITERAL),
+            acl_filter.principal_filter,
+            acl_filter.host_filter,
+            int(acl_filter.operation),
+            int(acl_filter.permission_type),
         )
-        for each in request.filters
+        for acl_filter in request.filters
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: delete_acls(controller.image, filters)
     )
-    return {"filter_results": [_result(each) for each in results]}
+    return {"filter_results": [_filter_result(result) for result in results]}

@@ -22,7 +22,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import config_refusal
+from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.loggers import levels
@@ -63,7 +63,7 @@ _EMPTY_NAME = {
 _KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, *_EMPTY_NAME)
 
 
-def _result(
+def _resource_result(
     resource: DescribeConfigsRequest.Resource,
     code: ErrorCode,
     message: str | None,
@@ -78,49 +78,52 @@ def _result(
     }
 
 
-def _error_shape(request: DescribeConfigsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: DescribeConfigsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "results": [
-            _result(resource, error.code, error.message, []) for resource in request.resources
+            _resource_result(resource, error.code, error.message, [])
+            for resource in request.resources
         ]
     }
 
 
-@api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_response)
 def describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
-    if any(each.resource_type not in _KINDS for each in request.resources):
+    if any(resource.resource_type not in _KINDS for resource in request.resources):
         raise default_error(ErrorCode.INVALID_REQUEST)
     image = context.broker.image
     synonyms = optional(request, "include_synonyms", False)
     results = []
     refused = []
-    for each in request.resources:
-        error = config_refusal(
-            context, Operation.DESCRIBE_CONFIGS, each.resource_type, each.resource_name
+    for resource in request.resources:
+        error = config_authorization_error(
+            context, Operation.DESCRIBE_CONFIGS, resource.resource_type, resource.resource_name
         )
         if error is None:
-            results.append(_describe(each, image, synonyms))
+            results.append(_describe_resource(resource, image, synonyms))
         else:
-            refused.append(_result(each, error.code, error.message, []))
+            refused.append(_resource_result(resource, error.code, error.message, []))
     return {"results": results + refused}
 
 
-def _describe(
+def _describe_resource(
     resource: DescribeConfigsRequest.Resource, image: MetadataImage, synonyms: bool
 ) -> Shape:
     try:
-        entries = _entries(resource.resource_type, resource.resource_name, image)
+        entries = _config_entries(resource.resource_type, resource.resource_name, image)
     except KafkaError as error:
-        return _result(resource, error.code, error.message, [])
+        return _resource_result(resource, error.code, error.message, [])
     keys = resource.configuration_keys
     configs = [
-        _config(entry, synonyms=synonyms) for entry in entries if not keys or entry.name in keys
+        _config_shape(entry, synonyms=synonyms)
+        for entry in entries
+        if not keys or entry.name in keys
     ]
-    return _result(resource, ErrorCode.NONE, None, configs)
+    return _resource_result(resource, ErrorCode.NONE, None, configs)
 
 
-def _entries(kind: int, name: str, image: MetadataImage) -> Iterable[ConfigEntry]:
+def _config_entries(kind: int, name: str, image: MetadataImage) -> Iterable[ConfigEntry]:
     if kind == TOPIC_RESOURCE:
         check_topic_name(name)
         if name not in image.topics:
@@ -158,7 +161,7 @@ def _check_own_id(name: str, own_id: int, alternative: str) -> None:
         )
 
 
-def _config(entry: ConfigEntry, *, synonyms: bool) -> Shape:
+def _config_shape(entry: ConfigEntry, *, synonyms: bool) -> Shape:
     return {
         "name": entry.name,
         "value": entry.value,
@@ -167,8 +170,8 @@ def _config(entry: ConfigEntry, *, synonyms: bool) -> Shape:
         "config_source": entry.config_source,
         "is_sensitive": entry.is_sensitive,
         "synonyms": [
-            {"name": each.name, "value": each.value, "source": each.source}
-            for each in (entry.synonyms if synonyms else ())
+            {"name": synonym.name, "value": synonym.value, "source": synonym.source}
+            for synonym in (entry.synonyms if synonyms else ())
         ],
         "config_type": entry.config_type,
         "documentation": entry.documentation,

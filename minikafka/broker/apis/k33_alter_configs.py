@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.config_changes import change_configs, configs_refused
+from minikafka.broker.apis.config_changes import change_configs, configs_error_response
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AlterConfigsRequest
 
 
-@api(ApiKey.ALTER_CONFIGS, on_error=configs_refused)
+@api(ApiKey.ALTER_CONFIGS, on_error=configs_error_response)
 async def alter_configs(request: AlterConfigsRequest, context: RequestContext) -> Shape:
     """Replace the configs of each resource; return a result for each."""
     return await change_configs(request, context, ApiKey.ALTER_CONFIGS)

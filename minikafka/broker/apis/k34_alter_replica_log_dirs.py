@@ -33,38 +33,43 @@ _SUFFIX_SIZE = 1 + 32 + len("-future")
 _NAME_SIZE_MAX = 255
 
 
-def _error_shape(request: AlterReplicaLogDirsRequest, error: KafkaError, version: int) -> Shape:
-    return _shape(dict.fromkeys(_destinations(request), error.code))
+def _error_response(
+    request: AlterReplicaLogDirsRequest, error: KafkaError, version: int
+) -> Shape:
+    return _build_response(dict.fromkeys(_requested_log_dirs(request), error.code))
 
 
-@api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_shape)
+@api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_response)
 def alter_replica_log_dirs(
     request: AlterReplicaLogDirsRequest, context: RequestContext
 ) -> Shape:
     """Return a result for each replica; none moves."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     codes = {
-        place: _code(context, place, path) for place, path in _destinations(request).items()
+        topic_partition: _move_error_code(context, topic_partition, path)
+        for topic_partition, path in _requested_log_dirs(request).items()
     }
-    return _shape(codes)
+    return _build_response(codes)
 
 
-def _destinations(request: AlterReplicaLogDirsRequest) -> dict[tuple[str, int], str]:
+def _requested_log_dirs(request: AlterReplicaLogDirsRequest) -> dict[tuple[str, int], str]:
     return {
-        (topic.name, index): each.path
-        for each in request.dirs
-        for topic in each.topics
+        (topic.name, index): log_dir.path
+        for log_dir in request.dirs
+        for topic in log_dir.topics
         for index in topic.partitions
     }
 
 
-def _code(context: RequestContext, place: tuple[str, int], path: str) -> ErrorCode:
-    topic, index = place
+def _move_error_code(
+    context: RequestContext, topic_partition: tuple[str, int], path: str
+) -> ErrorCode:
+    topic, index = topic_partition
     if len(f"{topic}-{index}") + _SUFFIX_SIZE > _NAME_SIZE_MAX:
         return ErrorCode.INVALID_TOPIC_EXCEPTION
     if path != context.broker.config.log_directory:
         return ErrorCode.LOG_DIR_NOT_FOUND
-    partition = context.broker.replicas.partition(place)
+    partition = context.broker.replicas.partition(topic_partition)
     if partition is None or partition.internal:
         if context.broker.image.partition(TopicPartition(topic, index)) is None:
             return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -72,7 +77,7 @@ def _code(context: RequestContext, place: tuple[str, int], path: str) -> ErrorCo
     return ErrorCode.NONE
 
 
-def _shape(codes: dict[tuple[str, int], ErrorCode]) -> Shape:
+def _build_response(codes: dict[tuple[str, int], ErrorCode]) -> Shape:
     results = (
         (topic, {"partition_index": index, "error_code": code})
         for (topic, index), code in codes.items()

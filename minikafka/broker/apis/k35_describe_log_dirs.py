@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 _UNKNOWN_VOLUME = {"total_bytes": -1, "usable_bytes": -1}
 
 
-def _error_shape(request: DescribeLogDirsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: DescribeLogDirsRequest, error: KafkaError, version: int) -> Shape:
     # Before version 3 only a directory has an error code. A client without permission gets no
     # directory.
     refused = {"error_code": error.code, "log_dir": "", "topics": [], **_UNKNOWN_VOLUME}
@@ -43,18 +43,20 @@ def _error_shape(request: DescribeLogDirsRequest, error: KafkaError, version: in
     return {"results": [refused] if is_shown else [], "error_code": error.code}
 
 
-@api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_response)
 def describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) -> Shape:
     """Return the replicas that this broker stores."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
     wanted = None
     if request.topics is not None:
-        wanted = {(each.topic, index) for each in request.topics for index in each.partitions}
+        wanted = {
+            (topic.topic, index) for topic in request.topics for index in topic.partitions
+        }
     topics = by_topic(
-        (each.topic_partition.topic, _described(each))
-        for each in broker.replicas
-        if wanted is None or each.topic_partition in wanted
+        (replica.topic_partition.topic, _describe_replica(replica))
+        for replica in broker.replicas
+        if wanted is None or replica.topic_partition in wanted
     )
     result = {
         "error_code": ErrorCode.NONE,
@@ -65,7 +67,7 @@ def describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) 
     return {"results": [result], "error_code": ErrorCode.NONE}
 
 
-def _described(partition: Partition) -> Shape:
+def _describe_replica(partition: Partition) -> Shape:
     log = partition.log
     return {
         "partition_index": partition.topic_partition.partition,

@@ -20,7 +20,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_and_message
-from minikafka.broker.apis.rejected_logins import rejected
+from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.sasl.exchange import AuthenticationRefused
@@ -48,7 +48,9 @@ async def sasl_authenticate(request: SaslAuthenticateRequest, context: RequestCo
         )
     except AuthenticationRefused as error:
         code = ErrorCode.SASL_AUTHENTICATION_FAILED
-        return await rejected({"error_code": code, "error_message": str(error)}, context)
+        return await delay_and_disconnect(
+            {"error_code": code, "error_message": str(error)}, context
+        )
     return {
         "error_code": ErrorCode.NONE,
         "error_message": "",  # not null, as in Kafka

@@ -18,7 +18,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -35,13 +35,13 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import CreatePartitionsRequest
 
 
-def _error_shape(request: CreatePartitionsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: CreatePartitionsRequest, error: KafkaError, version: int) -> Shape:
     names = dict.fromkeys(topic.name for topic in request.topics)
     refused = (NewPartitionsResult(name, error.code, error.message) for name in names)
-    return {"results": [_result(each) for each in refused]}
+    return {"results": [_topic_result(result) for result in refused]}
 
 
-@api(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_shape)
+@api(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_response)
 async def create_partitions(request: CreatePartitionsRequest, context: RequestContext) -> Shape:
     """Add partitions to topics; return a result for each topic."""
     if to_ms(request.timeout) <= 0:
@@ -49,9 +49,9 @@ async def create_partitions(request: CreatePartitionsRequest, context: RequestCo
     # The controller refuses topics that are named twice.
     counts = Counter(topic.name for topic in request.topics)
     once = [name for name, count in counts.items() if count == 1]
-    refused = refused_topics(context, Operation.ALTER, once)
+    refused = unauthorized_topics(context, Operation.ALTER, once)
     command = CreatePartitions(
-        tuple(_topic(each) for each in request.topics if each.name not in refused),
+        tuple(_parse_topic(topic) for topic in request.topics if topic.name not in refused),
         validate_only=request.validate_only,
     )
     quota = PartitionQuota(context, strict_from=3)
@@ -62,20 +62,22 @@ async def create_partitions(request: CreatePartitionsRequest, context: RequestCo
     errors = [NewPartitionsResult(name, code) for name in refused]
     return {
         "throttle_time": quota.throttle_ms,
-        "results": [_result(each) for each in (*results, *errors)],
+        "results": [_topic_result(result) for result in (*results, *errors)],
     }
 
 
-def _topic(topic: CreatePartitionsRequest.Topic) -> NewPartitions:
+def _parse_topic(topic: CreatePartitionsRequest.Topic) -> NewPartitions:
     assignments = topic.assignments
     return NewPartitions(
         topic.name,
         topic.count,
-        None if assignments is None else tuple(each.broker_ids for each in assignments),
+        None
+        if assignments is None
+        else tuple(assignment.broker_ids for assignment in assignments),
     )
 
 
-def _result(result: NewPartitionsResult) -> Shape:
+def _topic_result(result: NewPartitionsResult) -> Shape:
     return {
         "name": result.name,
         "error_code": result.error,

@@ -20,7 +20,7 @@ from minikafka.broker.apis.token_requests import (
     check_token_request,
     error_time,
     forward_token_request,
-    people_shape,
+    owner_and_requester_fields,
     token_shape,
 )
 from minikafka.broker.broker import Broker
@@ -41,59 +41,64 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import CreateDelegationTokenRequest
 
 
-def _error_shape(
+def _error_response(
     request: CreateDelegationTokenRequest, error: KafkaError, version: int
 ) -> Shape:
-    return _refusal(request, error, ANONYMOUS)
+    return _error_response_for_user(request, error, ANONYMOUS)
 
 
-def _refusal(
+def _error_response_for_user(
     request: CreateDelegationTokenRequest, error: KafkaError, requester: Principal
 ) -> Shape:
     time_ms = error_time(error)
     times = dict.fromkeys(("issue_timestamp", "expiry_timestamp", "max_timestamp"), time_ms)
-    people = people_shape(_owner(request, requester), requester)
+    people = owner_and_requester_fields(_token_owner(request, requester), requester)
     return {"error_code": error.code, **people, **times}
 
 
-def _owner(request: CreateDelegationTokenRequest, requester: Principal) -> Principal:
+def _token_owner(request: CreateDelegationTokenRequest, requester: Principal) -> Principal:
     name = optional(request, "owner_principal_name", None)
     return Principal(name, request.owner_principal_type or "") if name else requester
 
 
-@api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_shape)
+@api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_response)
 async def create_delegation_token(
     request: CreateDelegationTokenRequest, context: RequestContext
 ) -> Any:
     """Create a token for the client, or for another user."""
     requester = context.principal
     try:
-        wanted = _checked(request, context)
+        new_token = _validate_request(request, context)
         if not context.broker.is_controller:
             return await forward_token_request(ApiKey.CREATE_DELEGATION_TOKEN, request, context)
-        token_id, token = await _create(wanted, context.broker)
+        token_id, token = await _create_on_controller(new_token, context.broker)
     except KafkaError as error:
-        return _refusal(request, error, requester)
-    people = people_shape(_owner(request, requester), requester)
+        return _error_response_for_user(request, error, requester)
+    people = owner_and_requester_fields(_token_owner(request, requester), requester)
     return {"error_code": ErrorCode.NONE, **people, **token_shape(token_id, token, context)}
 
 
-def _checked(request: CreateDelegationTokenRequest, context: RequestContext) -> NewToken:
+def _validate_request(
+    request: CreateDelegationTokenRequest, context: RequestContext
+) -> NewToken:
     """Validate the request and return the token to create; as in Kafka, each broker checks."""
     check_token_request(context)
     requester = context.principal
-    owner = _owner(request, requester)
+    owner = _token_owner(request, requester)
     if owner != requester:
         context.require(Operation.CREATE_TOKENS, ResourceType.USER, str(owner))
     renewers = tuple(
-        Principal(each.principal_name, each.principal_type) for each in request.renewers
+        Principal(renewer.principal_name, renewer.principal_type)
+        for renewer in request.renewers
     )
-    if any(each.type != USER_TYPE for each in renewers):
+    if any(renewer.type != USER_TYPE for renewer in renewers):
         raise KafkaError(ErrorCode.INVALID_PRINCIPAL_TYPE)
     return NewToken(owner, requester, renewers, to_ms(request.max_lifetime))
 
 
-async def _create(wanted: NewToken, broker: Broker) -> tuple[str, DelegationToken]:
+async def _create_on_controller(
+    new_token: NewToken, broker: Broker
+) -> tuple[str, DelegationToken]:
     token_id = ""
 
     def decide(controller: Controller, _: int) -> Decision[DelegationToken]:
@@ -102,7 +107,7 @@ async def _create(wanted: NewToken, broker: Broker) -> tuple[str, DelegationToke
         # Each token is created at another metadata offset, and so gets another id.
         chance = broker.services.seeds.generator(f"delegation-token:{image.offset}")
         token_id = short_id(random_id(chance))
-        return create_token(image, wanted, token_id, broker.clock.wall_ms())
+        return create_token(image, new_token, token_id, broker.clock.wall_ms())
 
     token = await broker.quorum.decide(decide)
     return token_id, token

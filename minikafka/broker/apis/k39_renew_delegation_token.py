@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.token_requests import change_expiry, expiry_refused
+from minikafka.broker.apis.token_requests import change_expiry, expiry_error_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.metadata.delegation_tokens import renew_token
 from minikafka.core.wire.shapes import to_ms
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import RenewDelegationTokenRequest
 
 
-@api(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_refused)
+@api(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_error_response)
 async def renew_delegation_token(
     request: RenewDelegationTokenRequest, context: RequestContext
 ) -> Any:

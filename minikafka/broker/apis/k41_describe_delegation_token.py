@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.token_requests import (
     check_token_request,
-    people_shape,
+    owner_and_requester_fields,
     principal_shape,
     token_shape,
 )
@@ -49,7 +49,7 @@ def describe_delegation_token(
     owners = None
     if request.owners is not None:
         owners = {
-            Principal(each.principal_name, each.principal_type) for each in request.owners
+            Principal(owner.principal_name, owner.principal_type) for owner in request.owners
         }
 
     def may_see(token_id: str, owner: Principal) -> bool:
@@ -57,14 +57,14 @@ def describe_delegation_token(
             Operation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token_id
         ) or context.may(Operation.DESCRIBE_TOKENS, ResourceType.USER, str(owner))
 
-    found = describe_tokens(context.broker.image, context.principal, owners, may_see)
-    tokens = [_described(token_id, token, context) for token_id, token in found]
+    visible_tokens = describe_tokens(context.broker.image, context.principal, owners, may_see)
+    tokens = [_describe_token(token_id, token, context) for token_id, token in visible_tokens]
     return {"error_code": ErrorCode.NONE, "tokens": tokens}
 
 
-def _described(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
+def _describe_token(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
     return {
-        **people_shape(principal_of(token.owner), principal_of(token.requester)),
+        **owner_and_requester_fields(principal_of(token.owner), principal_of(token.requester)),
         **token_shape(token_id, token, context),
-        "renewers": [principal_shape(principal_of(each)) for each in token.renewers],
+        "renewers": [principal_shape(principal_of(renewer)) for renewer in token.renewers],
     }

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteGroupsRequest
 
 
-def _error_shape(request: DeleteGroupsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: DeleteGroupsRequest, error: KafkaError, version: int) -> Shape:
     return {
         "results": [
             {"group_id": group_id, "error_code": error.code}
@@ -34,17 +34,17 @@ def _error_shape(request: DeleteGroupsRequest, error: KafkaError, version: int) 
     }
 
 
-@api(ApiKey.DELETE_GROUPS, on_error=_error_shape)
+@api(ApiKey.DELETE_GROUPS, on_error=_error_response)
 async def delete_groups(request: DeleteGroupsRequest, context: RequestContext) -> Shape:
     """Delete groups and their offsets."""
     results = [
-        {"group_id": group_id, "error_code": await _delete(group_id, context)}
+        {"group_id": group_id, "error_code": await _delete_group(group_id, context)}
         for group_id in dict.fromkeys(request.groups_names)
     ]
     return {"results": results}
 
 
-async def _delete(group_id: str, context: RequestContext) -> ErrorCode:
+async def _delete_group(group_id: str, context: RequestContext) -> ErrorCode:
     try:
         context.require(Operation.DELETE, ResourceType.GROUP, group_id)
         await context.broker.share_groups.delete_state(group_id)

@@ -35,44 +35,46 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ElectLeadersRequest
 
 
-def _error_shape(request: ElectLeadersRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: ElectLeadersRequest, error: KafkaError, version: int) -> Shape:
     topics = request.topic_partitions or ()
     refused = [
         ElectionResult(topic, number, error.code, error.message)
-        for topic, number in _partitions(topics)
+        for topic, number in _requested_partitions(topics)
     ]
-    return _answer(_names(topics), refused, error.code)
+    return _build_response(_topic_names(topics), refused, error.code)
 
 
-@api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_shape)
+@api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_response)
 async def elect_leaders(request: ElectLeadersRequest, context: RequestContext) -> Shape:
     """Elect leaders; return a result for each partition."""
     require_cluster(context, Operation.ALTER)
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
-    asked = request.topic_partitions
+    topics = request.topic_partitions
     command = ElectLeaders(
         request.election_type if context.api_version else ElectionType.PREFERRED,
-        None if asked is None else _partitions(asked),
+        None if topics is None else _requested_partitions(topics),
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.elect_leaders(command)
     )
-    names = sorted(context.broker.image.topics) if asked is None else _names(asked)
-    return _answer(names, results, ErrorCode.NONE)
+    names = sorted(context.broker.image.topics) if topics is None else _topic_names(topics)
+    return _build_response(names, results, ErrorCode.NONE)
 
 
-def _names(topics: Iterable[ElectLeadersRequest.TopicPartitions]) -> list[str]:
+def _topic_names(topics: Iterable[ElectLeadersRequest.TopicPartitions]) -> list[str]:
     return [topic.topic for topic in topics]
 
 
-def _partitions(
+def _requested_partitions(
     topics: Iterable[ElectLeadersRequest.TopicPartitions],
 ) -> tuple[tuple[str, int], ...]:
     return tuple((topic.topic, number) for topic in topics for number in topic.partitions)
 
 
-def _answer(names: Iterable[str], results: Iterable[ElectionResult], code: ErrorCode) -> Shape:
+def _build_response(
+    names: Iterable[str], results: Iterable[ElectionResult], code: ErrorCode
+) -> Shape:
     topics: dict[str, list[Shape]] = {name: [] for name in names}
     for result in results:
         topics.setdefault(result.topic, []).append(

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.config_changes import change_configs, configs_refused
+from minikafka.broker.apis.config_changes import change_configs, configs_error_response
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import IncrementalAlterConfigsRequest
 
 
-@api(ApiKey.INCREMENTAL_ALTER_CONFIGS, on_error=configs_refused)
+@api(ApiKey.INCREMENTAL_ALTER_CONFIGS, on_error=configs_error_response)
 async def incremental_alter_configs(
     request: IncrementalAlterConfigsRequest, context: RequestContext
 ) -> Shape:

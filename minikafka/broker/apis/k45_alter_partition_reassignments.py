@@ -36,17 +36,17 @@ if TYPE_CHECKING:
 _MAY_CHANGE = "allow_replication_factor_change"
 
 
-def _error_shape(
+def _error_response(
     request: AlterPartitionReassignmentsRequest, error: KafkaError, version: int
 ) -> Shape:
     refused = [
         MovedPartition(move.topic, move.partition, error.code, error.message)
-        for move in _moves(request)
+        for move in _parse_reassignments(request)
     ]
-    return {**_shape(request, refused), **error_fields(error)}
+    return {**_build_response(request, refused), **error_fields(error)}
 
 
-@api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
+@api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
 async def alter_partition_reassignments(
     request: AlterPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
@@ -54,38 +54,47 @@ async def alter_partition_reassignments(
     require_cluster(context, Operation.ALTER)
     if not request.topics:
         # Kafka responds before any other check, with the default values.
-        return {**_shape(request, []), "error_message": "", _MAY_CHANGE: True}
+        return {**_build_response(request, []), "error_message": "", _MAY_CHANGE: True}
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
-    command = AlterReassignments(_moves(request), optional(request, _MAY_CHANGE, True))
+    command = AlterReassignments(
+        _parse_reassignments(request), optional(request, _MAY_CHANGE, True)
+    )
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.alter_reassignments(command)
     )
-    return _shape(request, list(results))
+    return _build_response(request, list(results))
 
 
-def _moves(request: AlterPartitionReassignmentsRequest) -> tuple[Reassignment, ...]:
+def _parse_reassignments(
+    request: AlterPartitionReassignmentsRequest,
+) -> tuple[Reassignment, ...]:
     return tuple(
-        Reassignment(topic.name, asked.partition_index, asked.replicas)
+        Reassignment(topic.name, partition.partition_index, partition.replicas)
         for topic in request.topics
-        for asked in topic.partitions
+        for partition in topic.partitions
     )
 
 
-def _shape(request: AlterPartitionReassignmentsRequest, results: list[MovedPartition]) -> Shape:
+def _build_response(
+    request: AlterPartitionReassignmentsRequest, results: list[MovedPartition]
+) -> Shape:
     """Group the results by topic; they have the order of the request."""
     rest = iter(results)
     return {
         **error_fields(None),
         "responses": [
-            {"name": topic.name, "partitions": [_result(next(rest)) for _ in topic.partitions]}
+            {
+                "name": topic.name,
+                "partitions": [_partition_result(next(rest)) for _ in topic.partitions],
+            }
             for topic in request.topics
         ],
         _MAY_CHANGE: optional(request, _MAY_CHANGE, True),
     }
 
 
-def _result(result: MovedPartition) -> Shape:
+def _partition_result(result: MovedPartition) -> Shape:
     return {
         "partition_index": result.partition,
         "error_code": result.error,

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListPartitionReassignmentsRequest
 
 
-def _error_shape(
+def _error_response(
     request: ListPartitionReassignmentsRequest, error: KafkaError, version: int
 ) -> Shape:
     nothing: Shape = {"replicas": [], "adding_replicas": [], "removing_replicas": []}
@@ -40,7 +40,7 @@ def _error_shape(
     return {"error_code": error.code, "error_message": error.message, "topics": topics}
 
 
-@api(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_shape)
+@api(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
 async def list_partition_reassignments(
     request: ListPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
@@ -51,14 +51,17 @@ async def list_partition_reassignments(
         wanted = [
             (topic.name, index) for topic in request.topics for index in topic.partition_indexes
         ]
-    found = await context.broker.quorum.decide(
+    reassignments = await context.broker.quorum.decide(
         lambda controller, _: Decision((), ongoing_reassignments(controller.image, wanted))
     )
-    topics = by_topic((each.topic, _partition(each)) for each in found)
+    topics = by_topic(
+        (reassignment.topic, _describe_reassignment(reassignment))
+        for reassignment in reassignments
+    )
     return {"error_code": ErrorCode.NONE, "error_message": None, "topics": topics}
 
 
-def _partition(ongoing: OngoingReassignment) -> Shape:
+def _describe_reassignment(ongoing: OngoingReassignment) -> Shape:
     return {
         "partition_index": ongoing.partition,
         "replicas": ongoing.assignment.replicas,

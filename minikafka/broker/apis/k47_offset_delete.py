@@ -33,29 +33,29 @@ def offset_delete(request: OffsetDeleteRequest, context: RequestContext) -> Defe
     context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     partitions = [
-        TopicPartition(topic.name, each.partition_index)
+        TopicPartition(topic.name, partition.partition_index)
         for topic in request.topics
-        for each in topic.partitions
+        for partition in topic.partitions
     ]
     codes = unknown_partitions(context.broker.image, partitions)
     codes |= {
-        each: ErrorCode.TOPIC_AUTHORIZATION_FAILED
-        for each in partitions
-        if not context.may(Operation.READ, ResourceType.TOPIC, each.topic)
+        partition: ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        for partition in partitions
+        if not context.may(Operation.READ, ResourceType.TOPIC, partition.topic)
     }
-    known = [each for each in partitions if each not in codes]
+    known = [partition for partition in partitions if partition not in codes]
 
-    def result(topic: str, asked: OffsetDeleteRequest.Partition) -> Shape:
-        index = asked.partition_index
+    def partition_result(topic: str, partition: OffsetDeleteRequest.Partition) -> Shape:
+        index = partition.partition_index
         return {"partition_index": index, "error_code": codes[TopicPartition(topic, index)]}
 
-    def shape(results: tuple[PartitionResult, ...]) -> Shape:
+    def build_response(results: tuple[PartitionResult, ...]) -> Shape:
         codes.update({TopicPartition(topic, index): code for topic, index, code in results})
-        topics = partition_results(request.topics, result)
+        topics = partition_results(request.topics, partition_result)
         return {"error_code": ErrorCode.NONE, "topics": topics}
 
     answer = context.broker.groups.write(
         request.group_id,
         lambda coordinator, now: coordinator.delete_offsets(request.group_id, known),
     )
-    return map_deferred(answer, shape)
+    return map_deferred(answer, build_response)

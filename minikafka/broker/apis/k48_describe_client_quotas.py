@@ -1,7 +1,7 @@
 """DescribeClientQuotas (api key 48).
 
 Behaviour
-    Returns the quotas of all entities that fulfil the filters. Any broker answers.
+    Returns the quotas of all entities that match the filters. Any broker answers.
 
 Versions
     0   KIP-546
@@ -29,21 +29,23 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeClientQuotasRequest
 
 
-def _error_shape(
+def _error_response(
     request: DescribeClientQuotasRequest, error: KafkaError, version: int
 ) -> Shape:
     return {"error_code": error.code, "error_message": error.message, "entries": None}
 
 
-@api(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_shape)
-def describe(request: DescribeClientQuotasRequest, context: RequestContext) -> Shape:
+@api(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_response)
+def handle_describe_client_quotas(
+    request: DescribeClientQuotasRequest, context: RequestContext
+) -> Shape:
     """Return the quotas that the filters select."""
     check_permission(context, Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     filters = [
-        QuotaFilter(each.entity_type, each.match_type, each.match)
-        for each in request.components
+        QuotaFilter(component.entity_type, component.match_type, component.match)
+        for component in request.components
     ]
-    found = describe_client_quotas(context.broker.image, filters, strict=request.strict)
+    entities = describe_client_quotas(context.broker.image, filters, strict=request.strict)
     return {
         "error_code": ErrorCode.NONE,
         "error_message": "",  # not null, as in Kafka
@@ -55,6 +57,6 @@ def describe(request: DescribeClientQuotasRequest, context: RequestContext) -> S
                 ],
                 "values": [{"key": key, "value": value} for key, value in quotas.items()],
             }
-            for entity, quotas in found
+            for entity, quotas in entities
         ],
     }

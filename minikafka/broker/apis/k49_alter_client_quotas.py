@@ -33,38 +33,45 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AlterClientQuotasRequest
 
 
-def _error_shape(request: AlterClientQuotasRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(
+    request: AlterClientQuotasRequest, error: KafkaError, version: int
+) -> Shape:
     refused = (
-        QuotaResult(_entity(each), error.code, error.message) for each in request.entries
+        QuotaResult(_parse_entity(entry), error.code, error.message)
+        for entry in request.entries
     )
-    return {"entries": [_result(each) for each in refused]}
+    return {"entries": [_entity_result(result) for result in refused]}
 
 
-@api(ApiKey.ALTER_CLIENT_QUOTAS, controller=True, on_error=_error_shape)
-async def alter(request: AlterClientQuotasRequest, context: RequestContext) -> Shape:
+@api(ApiKey.ALTER_CLIENT_QUOTAS, controller=True, on_error=_error_response)
+async def handle_alter_client_quotas(
+    request: AlterClientQuotasRequest, context: RequestContext
+) -> Shape:
     """Change quotas; return a result for each entity."""
     context.require(Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     command = AlterClientQuotas(
         tuple(
             QuotaAlteration(
-                _entity(each),
-                tuple((op.key, None if op.remove else op.value) for op in each.ops),
+                _parse_entity(entry),
+                tuple((op.key, None if op.remove else op.value) for op in entry.ops),
             )
-            for each in request.entries
+            for entry in request.entries
         ),
         validate_only=request.validate_only,
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: alter_client_quotas(controller.image, command)
     )
-    return {"entries": [_result(each) for each in results]}
+    return {"entries": [_entity_result(result) for result in results]}
 
 
-def _entity(entry: AlterClientQuotasRequest.EntryData) -> tuple[tuple[str, str | None], ...]:
-    return tuple((each.entity_type, each.entity_name) for each in entry.entity)
+def _parse_entity(
+    entry: AlterClientQuotasRequest.EntryData,
+) -> tuple[tuple[str, str | None], ...]:
+    return tuple((component.entity_type, component.entity_name) for component in entry.entity)
 
 
-def _result(result: QuotaResult) -> Shape:
+def _entity_result(result: QuotaResult) -> Shape:
     return {
         "error_code": result.error,
         "error_message": result.message,

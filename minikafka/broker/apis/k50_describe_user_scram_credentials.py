@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeUserScramCredentialsRequest
 
 
-def _error_shape(
+def _error_response(
     request: DescribeUserScramCredentialsRequest, error: KafkaError, version: int
 ) -> Shape:
     fields = error_and_message(request, error, version)
@@ -33,20 +33,22 @@ def _error_shape(
     return {**fields, "results": [{**fields, "user": ""} for _ in request.users or ()]}
 
 
-@api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_shape)
-def describe(request: DescribeUserScramCredentialsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_response)
+def handle_describe_scram_credentials(
+    request: DescribeUserScramCredentialsRequest, context: RequestContext
+) -> Shape:
     """Return the credentials of users without their secrets."""
     check_permission(context, Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
-    names = [each.name for each in request.users or ()]
-    found = describe_scram_credentials(context.broker.image, names)
+    names = [user.name for user in request.users or ()]
+    users = describe_scram_credentials(context.broker.image, names)
     return {
         "error_code": ErrorCode.NONE,
         "error_message": "",  # not null, as in Kafka
-        "results": [_result(each) for each in found],
+        "results": [_user_result(user) for user in users],
     }
 
 
-def _result(user: ScramUser) -> Shape:
+def _user_result(user: ScramUser) -> Shape:
     return {
         "user": user.user,
         "error_code": user.error,

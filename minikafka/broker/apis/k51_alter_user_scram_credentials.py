@@ -31,35 +31,41 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AlterUserScramCredentialsRequest
 
 
-def _error_shape(
+def _error_response(
     request: AlterUserScramCredentialsRequest, error: KafkaError, version: int
 ) -> Shape:
     users = dict.fromkeys(change.name for change in request.deletions + request.upsertions)
-    return {"results": [_result(ScramUser(user, error.code, error.message)) for user in users]}
+    return {
+        "results": [_user_result(ScramUser(user, error.code, error.message)) for user in users]
+    }
 
 
-@api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_shape)
-async def alter(request: AlterUserScramCredentialsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_response)
+async def handle_alter_scram_credentials(
+    request: AlterUserScramCredentialsRequest, context: RequestContext
+) -> Shape:
     """Change SCRAM credentials; return a result for each user."""
     require_cluster(context, Operation.ALTER)
     command = AlterScramCredentials(
-        tuple(ScramDeletion(each.name, each.mechanism) for each in request.deletions),
+        tuple(
+            ScramDeletion(deletion.name, deletion.mechanism) for deletion in request.deletions
+        ),
         tuple(
             ScramUpsertion(
-                each.name,
-                each.mechanism,
-                each.iterations,
-                bytes(each.salt),
-                bytes(each.salted_password),
+                upsertion.name,
+                upsertion.mechanism,
+                upsertion.iterations,
+                bytes(upsertion.salt),
+                bytes(upsertion.salted_password),
             )
-            for each in request.upsertions
+            for upsertion in request.upsertions
         ),
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: alter_scram_credentials(controller.image, command)
     )
-    return {"results": [_result(each) for each in results]}
+    return {"results": [_user_result(result) for result in results]}
 
 
-def _result(user: ScramUser) -> Shape:
+def _user_result(user: ScramUser) -> Shape:
     return {"user": user.user, "error_code": user.error, "error_message": user.message}

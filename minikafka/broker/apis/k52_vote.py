@@ -25,10 +25,10 @@ from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
     check_cluster,
-    is_meant_for,
+    is_addressed_to_voter,
     only_partition,
+    parse_vote_request,
     quorum_response,
-    vote_asked,
 )
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
@@ -44,24 +44,24 @@ def vote(request: VoteRequest, context: RequestContext) -> Shape:
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
     partition: VoteRequest.PartitionData = only_partition(request)
-    asked = vote_asked(partition)
+    candidacy = parse_vote_request(partition)
     error = ErrorCode.NONE
-    if not _makes_sense(partition, pre_vote=asked.pre_vote):
+    if not _is_valid_candidate_log(partition, pre_vote=candidacy.pre_vote):
         error = ErrorCode.INVALID_REQUEST
-    elif asked.epoch < quorum.machine.epoch:
+    elif candidacy.epoch < quorum.machine.epoch:
         error = ErrorCode.FENCED_LEADER_EPOCH
-    elif not is_meant_for(request, partition, quorum.machine):
+    elif not is_addressed_to_voter(request, partition, quorum.machine):
         error = ErrorCode.INVALID_VOTER_KEY
     if error is not ErrorCode.NONE:
         return quorum_response(
             quorum.machine.epoch, quorum.machine.leader_id, error, vote_granted=False
         )
-    answer = quorum.vote(asked)
+    answer = quorum.vote(candidacy)
     return quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
 
 
-def _makes_sense(partition: VoteRequest.PartitionData, *, pre_vote: bool) -> bool:
-    """Return True if a candidate of this epoch can have such a log."""
+def _is_valid_candidate_log(partition: VoteRequest.PartitionData, *, pre_vote: bool) -> bool:
+    """Return True if a candidate of this epoch can have the log end that it reports."""
     log_epoch = partition.last_offset_epoch
     epoch = partition.replica_epoch
     is_earlier = log_epoch <= epoch if pre_vote else log_epoch < epoch

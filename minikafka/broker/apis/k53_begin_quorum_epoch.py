@@ -18,7 +18,7 @@ from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
     check_cluster,
-    is_meant_for,
+    is_addressed_to_voter,
     only_partition,
     quorum_response,
 )
@@ -35,11 +35,11 @@ def begin_quorum_epoch(request: BeginQuorumEpochRequest, context: RequestContext
     """Follow the new leader."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    asked: BeginQuorumEpochRequest.PartitionData = only_partition(request)
-    fenced = asked.leader_epoch < quorum.machine.epoch
-    quorum.on_leader(asked.leader_id, asked.leader_epoch)
+    partition: BeginQuorumEpochRequest.PartitionData = only_partition(request)
+    fenced = partition.leader_epoch < quorum.machine.epoch
+    quorum.on_leader(partition.leader_id, partition.leader_epoch)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
-    if not fenced and not is_meant_for(request, asked, quorum.machine):
+    if not fenced and not is_addressed_to_voter(request, partition, quorum.machine):
         # Like Kafka, follow the leader in spite of this error.
         error = ErrorCode.INVALID_VOTER_KEY
     return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

@@ -33,11 +33,11 @@ def end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestContext) ->
     """Start an election soon."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    asked: EndQuorumEpochRequest.PartitionData = only_partition(request)
-    preferred = tuple(optional(asked, "preferred_successors", ())) or tuple(
-        each.candidate_id for each in optional(asked, "preferred_candidates", ())
+    partition: EndQuorumEpochRequest.PartitionData = only_partition(request)
+    preferred = tuple(optional(partition, "preferred_successors", ())) or tuple(
+        candidate.candidate_id for candidate in optional(partition, "preferred_candidates", ())
     )
-    fenced = asked.leader_epoch < quorum.machine.epoch
-    quorum.on_end_epoch(asked.leader_id, asked.leader_epoch, preferred)
+    fenced = partition.leader_epoch < quorum.machine.epoch
+    quorum.on_end_epoch(partition.leader_id, partition.leader_epoch, preferred)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
     return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

@@ -40,30 +40,33 @@ if TYPE_CHECKING:
 def describe_quorum(request: DescribeQuorumRequest, context: RequestContext) -> Shape:
     """Describe the metadata quorum."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
-    asked = [
-        (each.topic_name, [of.partition_index for of in each.partitions])
-        for each in request.topics
+    requested = [
+        (topic.topic_name, [partition.partition_index for partition in topic.partitions])
+        for topic in request.topics
     ]
-    known = asked == [(CLUSTER_METADATA_TOPIC, [0])]
+    known = requested == [(CLUSTER_METADATA_TOPIC, [0])]
     broker = context.broker
     topics = [
         {
             "topic_name": name,
             "partitions": [
-                _partition(broker) if known else _unknown(index) for index in indexes
+                _describe_metadata_partition(broker)
+                if known
+                else _unknown_partition_error(index)
+                for index in indexes
             ],
         }
-        for name, indexes in asked
+        for name, indexes in requested
     ]
     return {
         "error_code": ErrorCode.NONE,
         "error_message": "",
         "topics": topics,
-        "nodes": _nodes(broker) if known else [],
+        "nodes": _describe_voter_nodes(broker) if known else [],
     }
 
 
-def _unknown(index: int) -> Shape:
+def _unknown_partition_error(index: int) -> Shape:
     return {
         "partition_index": index,
         "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -71,7 +74,7 @@ def _unknown(index: int) -> Shape:
     }
 
 
-def _partition(broker: Broker) -> Shape:
+def _describe_metadata_partition(broker: Broker) -> Shape:
     machine = broker.quorum.machine
     clock = broker.clock
     leadership = machine.leadership
@@ -90,7 +93,7 @@ def _partition(broker: Broker) -> Shape:
         "leader_epoch": machine.epoch,
         "high_watermark": machine.high_watermark,
         "current_voters": [
-            _replica(
+            _describe_replica(
                 (voter.voter_id, voter.directory_id),
                 own
                 if voter.voter_id == machine.node_id
@@ -98,11 +101,13 @@ def _partition(broker: Broker) -> Shape:
             )
             for voter in machine.voter_set
         ],
-        "observers": [_replica(*each) for each in leadership.observers(now_ms)],
+        "observers": [
+            _describe_replica(*observer) for observer in leadership.observers(now_ms)
+        ],
     }
 
 
-def _replica(replica: ReplicaKey, state: FetcherState) -> Shape:
+def _describe_replica(replica: ReplicaKey, state: FetcherState) -> Shape:
     return {
         "replica_id": replica[0],
         "replica_directory_id": replica[1],
@@ -112,18 +117,22 @@ def _replica(replica: ReplicaKey, state: FetcherState) -> Shape:
     }
 
 
-def _nodes(broker: Broker) -> list[Shape]:
+def _describe_voter_nodes(broker: Broker) -> list[Shape]:
     """Return the registered voters, with their listener for brokers or those for clients."""
     nodes: list[Shape] = []
     for voter in broker.quorum.machine.voters:
-        found = broker.image.brokers.get(voter)
-        if found is not None:
-            listeners: Sequence[AdvertisedListener] = found.listeners or [
-                AdvertisedListener(DEFAULT_LISTENER, found.host, found.port)
+        registration = broker.image.brokers.get(voter)
+        if registration is not None:
+            listeners: Sequence[AdvertisedListener] = registration.listeners or [
+                AdvertisedListener(DEFAULT_LISTENER, registration.host, registration.port)
             ]
-            if found.broker_port:
+            if registration.broker_port:
                 listeners = [
-                    AdvertisedListener("CONTROLLER", found.broker_host, found.broker_port)
+                    AdvertisedListener(
+                        "CONTROLLER", registration.broker_host, registration.broker_port
+                    )
                 ]
-            nodes.append({"node_id": voter, "listeners": [asdict(each) for each in listeners]})
+            nodes.append(
+                {"node_id": voter, "listeners": [asdict(listener) for listener in listeners]}
+            )
     return nodes

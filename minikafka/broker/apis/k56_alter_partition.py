@@ -42,36 +42,41 @@ async def alter_partition(request: AlterPartitionRequest, context: RequestContex
         request.broker_id,
         request.broker_epoch,
         tuple(
-            _change(topic.topic_id or ZERO_ID, asked, context.api_version)
+            _parse_isr_change(topic.topic_id or ZERO_ID, partition, context.api_version)
             for topic in request.topics
-            for asked in topic.partitions
+            for partition in topic.partitions
         ),
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.alter_partition(command)
     )
-    topics = by_topic(((each.topic_id, _result(each)) for each in results), "topic_id")
+    topics = by_topic(
+        ((result.topic_id, _partition_result(result)) for result in results), "topic_id"
+    )
     return {"error_code": ErrorCode.NONE, "topics": topics}
 
 
-def _change(
-    topic_id: TopicId, asked: AlterPartitionRequest.PartitionData, version: int
+def _parse_isr_change(
+    topic_id: TopicId, partition: AlterPartitionRequest.PartitionData, version: int
 ) -> IsrChange:
     if version < 3:
-        isr = tuple((broker_id, _UNKNOWN_BROKER_EPOCH) for broker_id in asked.new_isr)
+        isr = tuple((broker_id, _UNKNOWN_BROKER_EPOCH) for broker_id in partition.new_isr)
     else:
-        isr = tuple((each.broker_id, each.broker_epoch) for each in asked.new_isr_with_epochs)
+        isr = tuple(
+            (replica.broker_id, replica.broker_epoch)
+            for replica in partition.new_isr_with_epochs
+        )
     return IsrChange(
         topic_id,
-        asked.partition_index,
-        asked.leader_epoch,
-        asked.partition_epoch,
+        partition.partition_index,
+        partition.leader_epoch,
+        partition.partition_epoch,
         isr,
-        recovering=asked.leader_recovery_state == _RECOVERING,
+        recovering=partition.leader_recovery_state == _RECOVERING,
     )
 
 
-def _result(result: IsrChangeResult) -> Shape:
+def _partition_result(result: IsrChangeResult) -> Shape:
     return {
         "partition_index": result.partition,
         "error_code": result.error,

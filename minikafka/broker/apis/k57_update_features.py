@@ -37,8 +37,8 @@ async def update_features(request: UpdateFeaturesRequest, context: RequestContex
     """Change the levels of features."""
     require_cluster(context, Operation.ALTER)
     updates = [
-        FeatureUpdate(each.feature, each.max_version_level, _upgrade_type(each))
-        for each in request.feature_updates
+        FeatureUpdate(update.feature, update.max_version_level, _upgrade_type(update))
+        for update in request.feature_updates
     ]
     validate_only = optional(request, "validate_only", False)
     await context.broker.quorum.decide(
@@ -47,7 +47,7 @@ async def update_features(request: UpdateFeaturesRequest, context: RequestContex
         )
     )
     done = {"error_code": ErrorCode.NONE, "error_message": "NONE"}
-    results = [{"feature": each.feature, **done} for each in request.feature_updates]
+    results = [{"feature": update.feature, **done} for update in request.feature_updates]
     return {"error_code": ErrorCode.NONE, "error_message": None, "results": results}
 
 

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import REGISTERED, api
 from minikafka.broker.context import RequestContext
-from minikafka.broker.envelope import ForwardedRequest, enclosed_response, unwrap_request
+from minikafka.broker.envelope import ForwardedRequest, unwrap_request, wrap_response
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -29,25 +29,25 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import EnvelopeRequest
 
 
-def _error_shape(request: EnvelopeRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(request: EnvelopeRequest, error: KafkaError, version: int) -> Shape:
     return {"response_data": None, "error_code": error.code}
 
 
-@api(ApiKey.ENVELOPE, controller=True, on_error=_error_shape)
-async def handle_enclosed(request: EnvelopeRequest, context: RequestContext) -> Shape:
+@api(ApiKey.ENVELOPE, controller=True, on_error=_error_response)
+async def handle_envelope(request: EnvelopeRequest, context: RequestContext) -> Shape:
     """Handle a client's request that another broker has forwarded."""
     try:
         forwarded = unwrap_request(request)
     except FrameError as error:
         # Kafka's code if the enclosed request cannot be read.
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, str(error)) from error
-    response = await _response(forwarded, context)
+    response = await _run_forwarded_request(forwarded, context)
     if isinstance(response, Mapping):
         response = build_response(forwarded.api_key, forwarded.version, response)
-    return enclosed_response(forwarded.api_key, forwarded.version, response)
+    return wrap_response(forwarded.api_key, forwarded.version, response)
 
 
-async def _response(forwarded: ForwardedRequest, context: RequestContext) -> Any:
+async def _run_forwarded_request(forwarded: ForwardedRequest, context: RequestContext) -> Any:
     client = forwarded.client
     broker = context.broker
     session = Session(client.principal, token_authenticated=client.token_authenticated)

@@ -34,36 +34,40 @@ def fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Sh
     """Return a part of a snapshot."""
     check_cluster(request, context.broker.cluster_id)
     topics = partition_results(
-        request.topics, lambda name, asked: _partition(context.broker, request, name, asked)
+        request.topics,
+        lambda name, partition: _read_snapshot_chunk(context.broker, request, name, partition),
     )
     return {"error_code": ErrorCode.NONE, "topics": topics}
 
 
-def _partition(
+def _read_snapshot_chunk(
     broker: Broker,
     request: FetchSnapshotRequest,
     topic: str,
-    asked: FetchSnapshotRequest.PartitionSnapshot,
+    partition: FetchSnapshotRequest.PartitionSnapshot,
 ) -> Shape:
     machine = broker.quorum.machine
-    snapshot = SnapshotId(asked.snapshot_id.end_offset, asked.snapshot_id.epoch)
+    snapshot = SnapshotId(partition.snapshot_id.end_offset, partition.snapshot_id.epoch)
     result: dict[str, object] = {
-        "index": asked.partition,
+        "index": partition.partition,
         "error_code": ErrorCode.NONE,
         "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
         "current_leader": {"leader_id": machine.leader_id, "leader_epoch": machine.epoch},
         "size": 0,
-        "position": asked.position,
+        "position": partition.position,
         "unaligned_records": b"",
     }
     try:
-        if topic != CLUSTER_METADATA_TOPIC or asked.partition != 0:
+        if topic != CLUSTER_METADATA_TOPIC or partition.partition != 0:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        _check_leader(machine, asked.current_leader_epoch)
-        piece = machine.snapshots.read(snapshot, asked.position, request.max_bytes)
+        _check_leader(machine, partition.current_leader_epoch)
+        piece = machine.snapshots.read(snapshot, partition.position, request.max_bytes)
         result["size"] = machine.snapshots.size(snapshot)
         result["unaligned_records"] = piece
-        replica = (request.replica_id, optional(asked, "replica_directory_id", None) or ZERO_ID)
+        replica = (
+            request.replica_id,
+            optional(partition, "replica_directory_id", None) or ZERO_ID,
+        )
         clock = broker.clock
         machine.on_snapshot_fetch(replica, clock.steady_ms(), clock.wall_ms())
     except KafkaError as error:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import cluster_operations
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
-from minikafka.broker.apis.topic_shapes import shown_controller
+from minikafka.broker.apis.topic_shapes import advertised_controller
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image import BrokerImage
@@ -41,22 +41,22 @@ def describe_cluster(request: DescribeClusterRequest, context: RequestContext) -
     if optional(request, "include_fenced_brokers", False):
         brokers = [broker for _, broker in sorted(image.brokers.items())]
     addresses = image.addresses(context.listener)
-    asked = request.include_cluster_authorized_operations
+    is_requested = request.include_cluster_authorized_operations
     return {
         **error_fields(None),
         "endpoint_type": _BROKERS,
         "cluster_id": context.broker.cluster_id,
-        "controller_id": shown_controller(image, context.broker.metadata.controller_id),
+        "controller_id": advertised_controller(image, context.broker.metadata.controller_id),
         "brokers": [
-            _broker(each, addresses[each.broker_id])
-            for each in brokers
-            if each.broker_id in addresses
+            _describe_broker(broker, addresses[broker.broker_id])
+            for broker in brokers
+            if broker.broker_id in addresses
         ],
-        "cluster_authorized_operations": cluster_operations(context, asked=asked),
+        "cluster_authorized_operations": cluster_operations(context, is_requested=is_requested),
     }
 
 
-def _broker(broker: BrokerImage, address: tuple[str, int]) -> Shape:
+def _describe_broker(broker: BrokerImage, address: tuple[str, int]) -> Shape:
     return {
         "broker_id": broker.broker_id,
         "host": address[0],

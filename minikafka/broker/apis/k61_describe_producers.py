@@ -29,47 +29,51 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeProducersRequest
 
 
-def _error_shape(request: DescribeProducersRequest, error: KafkaError, version: int) -> Shape:
-    topics = partition_results(
-        request.topics, lambda _, index: _partition(index, error.code), "partition_indexes"
-    )
-    return {"topics": topics}
-
-
-@api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_shape)
-def describe_producers(request: DescribeProducersRequest, context: RequestContext) -> Shape:
-    """Return the producers of each partition, from this replica's producer state."""
+def _error_response(
+    request: DescribeProducersRequest, error: KafkaError, version: int
+) -> Shape:
     topics = partition_results(
         request.topics,
-        lambda name, index: _described(name, index, context),
+        lambda _, index: _partition_result(index, error.code),
         "partition_indexes",
     )
     return {"topics": topics}
 
 
-def _described(name: str, index: int, context: RequestContext) -> Shape:
+@api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_response)
+def describe_producers(request: DescribeProducersRequest, context: RequestContext) -> Shape:
+    """Return the producers of each partition, from this replica's producer state."""
+    topics = partition_results(
+        request.topics,
+        lambda name, index: _describe_partition(name, index, context),
+        "partition_indexes",
+    )
+    return {"topics": topics}
+
+
+def _describe_partition(name: str, index: int, context: RequestContext) -> Shape:
     problem = topic_name_problem(name)
     if problem is not None:
-        return _partition(index, ErrorCode.INVALID_TOPIC_EXCEPTION, problem)
+        return _partition_result(index, ErrorCode.INVALID_TOPIC_EXCEPTION, problem)
     if not context.may(Operation.READ, ResourceType.TOPIC, name):
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
-        return _partition(index, code, DEFAULT_MESSAGES[code])
+        return _partition_result(index, code, DEFAULT_MESSAGES[code])
     if name not in context.broker.image.topics:
         code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-        return _partition(index, code, DEFAULT_MESSAGES[code])
+        return _partition_result(index, code, DEFAULT_MESSAGES[code])
     try:
-        partition = context.broker.replicas.leading(name, index, or_following=True)
+        partition = context.broker.replicas.get_leader_partition(name, index, or_following=True)
     except KafkaError as error:
-        return _partition(index, error.code)
-    shape = _partition(index, ErrorCode.NONE)
+        return _partition_result(index, error.code)
+    shape = _partition_result(index, ErrorCode.NONE)
     shape["active_producers"] = [
-        _producer(producer_id, entry)
+        _describe_producer(producer_id, entry)
         for producer_id, entry in sorted(partition.log.producers.entries.items())
     ]
     return shape
 
 
-def _partition(index: int, code: int, message: str | None = None) -> dict[str, object]:
+def _partition_result(index: int, code: int, message: str | None = None) -> dict[str, object]:
     return {
         "partition_index": index,
         "error_code": code,
@@ -78,13 +82,15 @@ def _partition(index: int, code: int, message: str | None = None) -> dict[str, o
     }
 
 
-def _producer(producer_id: ProducerId, entry: ProducerEntry) -> Shape:
-    opened = entry.transaction_start
+def _describe_producer(producer_id: ProducerId, entry: ProducerEntry) -> Shape:
+    transaction_start = entry.transaction_start
     return {
         "producer_id": producer_id,
         "producer_epoch": entry.producer_epoch,
         "last_sequence": entry.last_sequence,
         "last_timestamp": entry.last_timestamp_ms,
         "coordinator_epoch": entry.coordinator_epoch,
-        "current_txn_start_offset": NO_OFFSET if opened is None else opened,
+        "current_txn_start_offset": NO_OFFSET
+        if transaction_start is None
+        else transaction_start,
     }

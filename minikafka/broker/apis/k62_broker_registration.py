@@ -44,12 +44,13 @@ async def broker_registration(
     """Register a broker after its start."""
     if request.cluster_id != context.broker.cluster_id:
         raise KafkaError(ErrorCode.INCONSISTENT_CLUSTER_ID)
-    found = {each.name: each for each in request.listeners}
-    for_brokers = found.pop(BROKER_LISTENER, None)
-    if not found:
+    listeners_by_name = {listener.name: listener for listener in request.listeners}
+    for_brokers = listeners_by_name.pop(BROKER_LISTENER, None)
+    if not listeners_by_name:
         raise KafkaError(ErrorCode.INVALID_REGISTRATION)
     listeners = tuple(
-        AdvertisedListener(each.name, each.host, each.port) for each in found.values()
+        AdvertisedListener(listener.name, listener.host, listener.port)
+        for listener in listeners_by_name.values()
     )
     command = RegisterBroker(
         request.broker_id,
@@ -60,7 +61,7 @@ async def broker_registration(
         "" if for_brokers is None else for_brokers.host,
         0 if for_brokers is None else for_brokers.port,
         request.previous_broker_epoch if context.api_version >= 3 else -1,
-        () if list(found) == [DEFAULT_LISTENER] else listeners,
+        () if list(listeners_by_name) == [DEFAULT_LISTENER] else listeners,
         next(iter(optional(request, "log_dirs", ())), None) or ZERO_ID,
     )
     registration = await context.broker.quorum.decide(

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeTransactionsRequest
 
 
-def _refused(transactional_id: str, code: ErrorCode) -> Shape:
+def _transaction_error(transactional_id: str, code: ErrorCode) -> Shape:
     # Kafka sends the defaults of the other fields.
     return {
         "error_code": code,
@@ -36,15 +36,18 @@ def _refused(transactional_id: str, code: ErrorCode) -> Shape:
     }
 
 
-def _error_shape(
+def _error_response(
     request: DescribeTransactionsRequest, error: KafkaError, version: int
 ) -> Shape:
     return {
-        "transaction_states": [_refused(each, error.code) for each in request.transactional_ids]
+        "transaction_states": [
+            _transaction_error(transactional_id, error.code)
+            for transactional_id in request.transactional_ids
+        ]
     }
 
 
-@api(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_response)
 async def describe_transactions(
     request: DescribeTransactionsRequest, context: RequestContext
 ) -> Shape:
@@ -52,36 +55,45 @@ async def describe_transactions(
     # In the order of the request; Kafka uses the order of a hash table.
     return {
         "transaction_states": [
-            await _described(each, context) for each in request.transactional_ids
+            await _describe_transaction(transactional_id, context)
+            for transactional_id in request.transactional_ids
         ]
     }
 
 
-async def _described(transactional_id: str, context: RequestContext) -> Shape:
+async def _describe_transaction(transactional_id: str, context: RequestContext) -> Shape:
     if not context.may(Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transactional_id):
-        return _refused(transactional_id, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+        return _transaction_error(
+            transactional_id, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+        )
     if not transactional_id:
-        return _refused(transactional_id, ErrorCode.INVALID_REQUEST)
+        return _transaction_error(transactional_id, ErrorCode.INVALID_REQUEST)
     try:
-        coordinator = context.broker.transactions.of(transactional_id)
-        known = await wait_for(
+        coordinator = context.broker.transactions.runner_for(transactional_id)
+        metadata = await wait_for(
             coordinator.read_stable(lambda machine: machine.describe(transactional_id))
         )
     except KafkaError as error:
-        return _refused(transactional_id, error.code)
-    return _shape(transactional_id, known, context)
+        return _transaction_error(transactional_id, error.code)
+    return _transaction_result(transactional_id, metadata, context)
 
 
-def _shape(transactional_id: str, known: TransactionMetadata, context: RequestContext) -> Shape:
-    partitions = known.topic_partitions
-    hidden = refused_topics(context, Operation.DESCRIBE, (each.topic for each in partitions))
+def _transaction_result(
+    transactional_id: str, metadata: TransactionMetadata, context: RequestContext
+) -> Shape:
+    partitions = metadata.topic_partitions
+    hidden = unauthorized_topics(
+        context, Operation.DESCRIBE, (partition.topic for partition in partitions)
+    )
     return {
         "error_code": ErrorCode.NONE,
         "transactional_id": transactional_id,
-        "transaction_state": known.state.text,
-        "transaction_timeout": known.timeout_ms,
-        "transaction_start_time": known.start_timestamp_ms,
-        "producer_id": known.producer_id,
-        "producer_epoch": known.producer_epoch,
-        "topics": by_topic((each for each in partitions if each.topic not in hidden), "topic"),
+        "transaction_state": metadata.state.text,
+        "transaction_timeout": metadata.timeout_ms,
+        "transaction_start_time": metadata.start_timestamp_ms,
+        "producer_id": metadata.producer_id,
+        "producer_epoch": metadata.producer_epoch,
+        "topics": by_topic(
+            (partition for partition in partitions if partition.topic not in hidden), "topic"
+        ),
     }

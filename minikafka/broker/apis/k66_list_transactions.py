@@ -39,12 +39,12 @@ def list_transactions(request: ListTransactionsRequest, context: RequestContext)
     states = [_STATES[name] for name in names if name in _STATES] if names else None
     duration_ms = optional(request, "duration_filter", -1)
     pattern = optional(request, "transactional_id_pattern", None)
-    matches = _matcher(pattern) if pattern else None
+    matches = _compile_id_pattern(pattern) if pattern else None
     timestamp_ms = context.broker.clock.wall_ms()
     listed = [
-        each
+        transaction
         for coordinator in context.broker.transactions.all()
-        for each in coordinator.read(
+        for transaction in coordinator.read(
             lambda machine: machine.list_transactions(
                 request.producer_id_filters, states, duration_ms, timestamp_ms
             )
@@ -55,20 +55,20 @@ def list_transactions(request: ListTransactionsRequest, context: RequestContext)
         "unknown_state_filters": [name for name in names if name not in _STATES],
         "transaction_states": [
             {
-                "transactional_id": each.transactional_id,
-                "producer_id": each.producer_id,
-                "transaction_state": each.state,
+                "transactional_id": transaction.transactional_id,
+                "producer_id": transaction.producer_id,
+                "transaction_state": transaction.state,
             }
-            for each in listed
-            if (matches is None or matches(each.transactional_id))
+            for transaction in listed
+            if (matches is None or matches(transaction.transactional_id))
             and context.may(
-                Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, each.transactional_id
+                Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transaction.transactional_id
             )
         ],
     }
 
 
-def _matcher(pattern: str) -> Callable[[str], bool]:
+def _compile_id_pattern(pattern: str) -> Callable[[str], bool]:
     try:
         return compile_regex(pattern).matches
     except RegexError as error:

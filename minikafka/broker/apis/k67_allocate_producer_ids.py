@@ -23,11 +23,13 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AllocateProducerIdsRequest
 
 
-def _error_shape(request: AllocateProducerIdsRequest, error: KafkaError, version: int) -> Shape:
+def _error_response(
+    request: AllocateProducerIdsRequest, error: KafkaError, version: int
+) -> Shape:
     return {"error_code": error.code, "producer_id_start": -1, "producer_id_len": 0}
 
 
-@api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_shape)
+@api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_response)
 async def allocate_producer_ids(
     request: AllocateProducerIdsRequest, context: RequestContext
 ) -> Shape:

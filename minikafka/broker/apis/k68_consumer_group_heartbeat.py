@@ -22,10 +22,10 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import (
     check_protocol,
     check_subscription,
+    format_client_host,
     heartbeat_shape,
-    note_member,
-    shown_host,
     topic_filter,
+    track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 def consumer_group_heartbeat(
     request: ConsumerGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
-    """Let a member join, stay or leave."""
+    """Add a member to its group, extend its session, or remove it."""
     check_protocol(context, "consumer")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     check_subscription(context, request.subscribed_topic_names)
@@ -57,29 +57,29 @@ def consumer_group_heartbeat(
         request.instance_id,
         request.rack_id,
         to_ms(request.rebalance_timeout),
-        _names(request.subscribed_topic_names),
+        _subscribed_names(request.subscribed_topic_names),
         optional(request, "subscribed_topic_regex", None),
         request.server_assignor,
-        _owned(request.topic_partitions),
+        _parse_owned_partitions(request.topic_partitions),
         context.client_id or "",
-        shown_host(context),
+        format_client_host(context),
         makes_own_id=context.api_version >= 1,
         may_describe=topic_filter(context),
     )
     groups = context.broker.groups
     groups.check_heartbeat(command)
-    note_member(context, request.group_id, request.member_id)
+    track_member_connection(context, request.group_id, request.member_id)
     answer = groups.write(
         request.group_id, lambda coordinator, now: coordinator.consumer_heartbeat(command, now)
     )
     return map_deferred(answer, heartbeat_shape)
 
 
-def _names(names: Sequence[str] | None) -> tuple[str, ...] | None:
+def _subscribed_names(names: Sequence[str] | None) -> tuple[str, ...] | None:
     return None if names is None else tuple(names)
 
 
-def _owned(
+def _parse_owned_partitions(
     topics: Sequence[ConsumerGroupHeartbeatRequest.TopicPartitions] | None,
 ) -> Partitions | None:
     if topics is None:

@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import (
     assigned_topics,
     check_protocol,
+    describe_error_response,
     describe_groups,
-    describe_refused,
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -36,7 +36,7 @@ _CLASSIC_MEMBER = 0
 _CONSUMER_MEMBER = 1
 
 
-@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_refused)
+@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_error_response)
 def consumer_group_describe(
     request: ConsumerGroupDescribeRequest, context: RequestContext
 ) -> Shape:

@@ -16,7 +16,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.apis.telemetry_clients import identity
+from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.records.compressors import Codec
@@ -38,16 +38,16 @@ def get_telemetry_subscriptions(
     broker = context.broker
     telemetry = broker.telemetry
     telemetry.apply(broker.image.client_metrics)
-    found = telemetry.subscribe(
-        request.client_instance_id, identity(context), broker.clock.monotonic_ms()
+    subscription = telemetry.subscribe(
+        request.client_instance_id, client_identity(context), broker.clock.monotonic_ms()
     )
     return {
         "error_code": ErrorCode.NONE,
-        "client_instance_id": found.instance_id,
-        "subscription_id": found.subscription_id,
+        "client_instance_id": subscription.instance_id,
+        "subscription_id": subscription.subscription_id,
         "accepted_compression_types": _CODECS,
-        "push_interval": found.interval_ms,
+        "push_interval": subscription.interval_ms,
         "telemetry_max_bytes": broker.config.get_int("telemetry.max.bytes"),
         "delta_temporality": True,
-        "requested_metrics": found.metrics,
+        "requested_metrics": subscription.metrics,
     }

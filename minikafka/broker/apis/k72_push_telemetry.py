@@ -14,7 +14,7 @@ import uuid
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
-from minikafka.broker.apis.telemetry_clients import identity
+from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.errors import ErrorCode
@@ -43,7 +43,7 @@ def push_telemetry(request: PushTelemetryRequest, context: RequestContext) -> Sh
         metrics,
         request.compression_type,
         request.subscription_id,
-        identity(context),
+        client_identity(context),
         broker.clock.monotonic_ms(),
     )
     return {"error_code": ErrorCode.NONE}

@@ -40,8 +40,8 @@ def list_config_resources(
     context.require(Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     wanted = request.resource_types if context.api_version else (CLIENT_METRICS_RESOURCE,)
     image = context.broker.image
-    brokers = [str(each.broker_id) for each in image.brokers.values() if not each.fenced]
-    found = {
+    brokers = [str(broker.broker_id) for broker in image.brokers.values() if not broker.fenced]
+    names_by_type = {
         GROUP_RESOURCE: [name for kind, name in image.configs if kind == GROUP_RESOURCE],
         CLIENT_METRICS_RESOURCE: [
             name for kind, name in image.configs if kind == CLIENT_METRICS_RESOURCE
@@ -50,13 +50,13 @@ def list_config_resources(
         BROKER_RESOURCE: brokers,
         TOPIC_RESOURCE: list(image.topics),
     }
-    if any(kind not in found for kind in wanted):
+    if any(kind not in names_by_type for kind in wanted):
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
     return {
         "error_code": ErrorCode.NONE,
         "config_resources": [
             {"resource_name": name, "resource_type": kind}
-            for kind, names in found.items()
+            for kind, names in names_by_type.items()
             if not wanted or kind in wanted
             for name in names
         ],

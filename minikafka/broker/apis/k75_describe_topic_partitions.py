@@ -22,13 +22,13 @@ from __future__ import annotations
 from collections.abc import Container
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import refused_topics, shown_operations
+from minikafka.broker.apis.permissions import authorized_operations_field, unauthorized_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.topic_shapes import (
     absent_topic_code,
-    hidden_topic,
     partition_shape,
     topic_shape,
+    unauthorized_topic_shape,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -42,23 +42,23 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeTopicPartitionsRequest
 
 
-def _error_shape(
+def _error_response(
     request: DescribeTopicPartitionsRequest, error: KafkaError, version: int
 ) -> Shape:
-    topics = [topic_shape(asked.name, None, error.code) for asked in request.topics]
+    topics = [topic_shape(topic.name, None, error.code) for topic in request.topics]
     return {"topics": topics, "next_cursor": None}
 
 
-@api(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_response)
 def describe_topic_partitions(
     request: DescribeTopicPartitionsRequest, context: RequestContext
 ) -> Shape:
     """Return the partitions of the requested topics, up to the limit."""
     image = context.broker.metadata.shown
     addresses = image.addresses(context.listener)
-    names = _names(request, image)
-    refused = refused_topics(context, Operation.DESCRIBE, names)
-    hidden = [hidden_topic(name) for name in refused] if request.topics else []
+    names = _topic_names_from_cursor(request, image)
+    refused = unauthorized_topics(context, Operation.DESCRIBE, names)
+    hidden = [unauthorized_topic_shape(name) for name in refused] if request.topics else []
     first = request.cursor.partition_index if request.cursor is not None else 0
     most = context.broker.config.max_request_partition_size_limit
     left = max(1, min(most, request.response_partition_limit))
@@ -67,24 +67,26 @@ def describe_topic_partitions(
         if name in refused:
             continue
         if left == 0:
-            return _page(topics + hidden, name, 0)
+            return _response_with_cursor(topics + hidden, name, 0)
         start = first if request.cursor is not None and name == request.cursor.topic_name else 0
         topic = image.topics.get(name)
-        operations = shown_operations(context, ResourceType.TOPIC, name)
+        operations = authorized_operations_field(context, ResourceType.TOPIC, name)
         if topic is None:
             if request.topics:
                 topics.append(topic_shape(name, None, absent_topic_code(name), (), operations))
             continue
         end = min(len(topic.partitions), start + left)
-        found = _partitions(topic, range(start, end), image, addresses)
-        topics.append(topic_shape(name, topic.topic_id, ErrorCode.NONE, found, operations))
+        partitions = _describe_partitions(topic, range(start, end), image, addresses)
+        topics.append(topic_shape(name, topic.topic_id, ErrorCode.NONE, partitions, operations))
         if end < len(topic.partitions):
-            return _page(topics + hidden, name, end)
+            return _response_with_cursor(topics + hidden, name, end)
         left -= max(0, end - start)
     return {"topics": topics + hidden, "next_cursor": None}
 
 
-def _names(request: DescribeTopicPartitionsRequest, image: MetadataImage) -> list[str]:
+def _topic_names_from_cursor(
+    request: DescribeTopicPartitionsRequest, image: MetadataImage
+) -> list[str]:
     """Return the requested topics in order, from the cursor on."""
     cursor = request.cursor
     named = {topic.name: None for topic in request.topics} or dict.fromkeys(image.topics)
@@ -97,7 +99,7 @@ def _names(request: DescribeTopicPartitionsRequest, image: MetadataImage) -> lis
     return sorted(name for name in named if name >= cursor.topic_name)
 
 
-def _partitions(
+def _describe_partitions(
     topic: TopicImage, indexes: range, image: MetadataImage, addresses: Container[BrokerId]
 ) -> list[Shape]:
     return [
@@ -112,6 +114,6 @@ def _partitions(
     ]
 
 
-def _page(topics: list[Shape], topic: str, partition: int) -> Shape:
+def _response_with_cursor(topics: list[Shape], topic: str, partition: int) -> Shape:
     cursor = {"topic_name": topic, "partition_index": partition}
     return {"topics": topics, "next_cursor": cursor}

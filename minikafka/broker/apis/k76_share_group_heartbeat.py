@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_subscription,
+    format_client_host,
     heartbeat_shape,
-    note_member,
-    shown_host,
+    track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
@@ -39,13 +39,13 @@ if TYPE_CHECKING:
 def share_group_heartbeat(
     request: ShareGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
-    """Let a member join, stay or leave."""
+    """Add a member to its group, extend its session, or remove it."""
     check_enabled(context)
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
         raise KafkaError(ErrorCode.INVALID_REQUEST)
     check_subscription(context, request.subscribed_topic_names)
-    note_member(context, request.group_id, request.member_id)
+    track_member_connection(context, request.group_id, request.member_id)
     names = request.subscribed_topic_names
     command = ShareHeartbeat(
         request.group_id,
@@ -54,6 +54,6 @@ def share_group_heartbeat(
         request.rack_id,
         None if names is None else tuple(names),
         context.client_id or "",
-        shown_host(context),
+        format_client_host(context),
     )
     return map_deferred(context.broker.share_groups.heartbeat(command), heartbeat_shape)

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import describe_groups, describe_refused
+from minikafka.broker.apis.group_requests import describe_error_response, describe_groups
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareGroupDescribeRequest
 
 
-@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=describe_refused)
+@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=describe_error_response)
 def share_group_describe(request: ShareGroupDescribeRequest, context: RequestContext) -> Shape:
     """Return the state and the members of share groups."""
     check_enabled(context)

@@ -26,11 +26,11 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
-    acknowledged,
+    await_acknowledgements,
     begin_acknowledging,
     check_enabled,
     check_member,
-    partition_refusal,
+    partition_access_error,
     session_key,
     share_partition_shape,
     share_response,
@@ -44,7 +44,7 @@ from minikafka.broker.shares.share_fetch import (
     ShareFetchResult,
     ShareFetchTarget,
 )
-from minikafka.broker.shares.share_sessions import Place, ShareSession
+from minikafka.broker.shares.share_sessions import PartitionKey, ShareSession
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.shares.acquisition import AcquireMode
@@ -65,13 +65,15 @@ async def share_fetch(request: ShareFetchRequest, context: RequestContext) -> Sh
     renews = bool(optional(request, "is_renew_ack", False))
     if renews:
         _check_renewal(request)
-    session = await _session(request, context)
-    acknowledging = begin_acknowledging(request, context) if _has_batches(request) else []
-    found: list[ShareFetchResult] = []
+    session = await _find_or_create_session(request, context)
+    acknowledging = (
+        begin_acknowledging(request, context) if _has_acknowledgements(request) else []
+    )
+    fetched: list[ShareFetchResult] = []
     if session is not None and not renews:
-        found = await _fetch(request, context, session)
-    errors = await acknowledged(acknowledging)
-    shape = _shape(found, errors, session, request, context)
+        fetched = await _fetch(request, context, session)
+    errors = await await_acknowledgements(acknowledging)
+    shape = _build_response(fetched, errors, session, request, context)
     if request.share_session_epoch == FINAL_EPOCH:
         context.broker.shares.end_session(session_key(request))
     return shape
@@ -90,29 +92,35 @@ def _check_renewal(request: ShareFetchRequest) -> None:
         raise KafkaError(ErrorCode.INVALID_REQUEST, f"{wrong}if isRenewAck is true.")
 
 
-def _has_batches(request: ShareFetchRequest) -> bool:
+def _has_acknowledgements(request: ShareFetchRequest) -> bool:
     return any(
-        each.acknowledgement_batches for topic in request.topics for each in topic.partitions
+        partition.acknowledgement_batches
+        for topic in request.topics
+        for partition in topic.partitions
     )
 
 
-async def _session(request: ShareFetchRequest, context: RequestContext) -> ShareSession | None:
+async def _find_or_create_session(
+    request: ShareFetchRequest, context: RequestContext
+) -> ShareSession | None:
     """Return the member's session, or None if the request ends it."""
     sessions = context.broker.shares.sessions
     key = session_key(request)
     epoch = request.share_session_epoch
-    places = list(_places(request.topics))
+    partition_keys = list(_requested_partitions(request.topics))
     if epoch == FINAL_EPOCH:
         sessions.find(key, epoch)
         return None
     if epoch != INITIAL_EPOCH:
         session = sessions.find(key, epoch)
-        session.go_on(places, _forgotten(request.forgotten_topics_data))
+        session.update_partitions(
+            partition_keys, _forgotten_partitions(request.forgotten_topics_data)
+        )
         return session
-    if _has_batches(request):
+    if _has_acknowledgements(request):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
     try:
-        return sessions.begin(key, places, context.connection_id)
+        return sessions.begin(key, partition_keys, context.connection_id)
     except KafkaError:
         # The client retries at once, so delay the error as long as an empty fetch.
         deadline_ms = context.received_ms + to_ms(request.max_wait)
@@ -120,13 +128,17 @@ async def _session(request: ShareFetchRequest, context: RequestContext) -> Share
         raise
 
 
-def _places(topics: Iterable[ShareFetchRequest.FetchTopic]) -> Iterable[Place]:
+def _requested_partitions(
+    topics: Iterable[ShareFetchRequest.FetchTopic],
+) -> Iterable[PartitionKey]:
     for topic in topics:
-        for each in topic.partitions:
-            yield topic.topic_id or ZERO_ID, each.partition_index
+        for partition in topic.partitions:
+            yield topic.topic_id or ZERO_ID, partition.partition_index
 
 
-def _forgotten(topics: Iterable[ShareFetchRequest.ForgottenTopic]) -> Iterable[Place]:
+def _forgotten_partitions(
+    topics: Iterable[ShareFetchRequest.ForgottenTopic],
+) -> Iterable[PartitionKey]:
     for topic in topics:
         for index in topic.partitions:
             yield topic.topic_id or ZERO_ID, index
@@ -135,15 +147,15 @@ def _forgotten(topics: Iterable[ShareFetchRequest.ForgottenTopic]) -> Iterable[P
 async def _fetch(
     request: ShareFetchRequest, context: RequestContext, session: ShareSession
 ) -> list[ShareFetchResult]:
-    """Fetch all partitions in the session, each time from another first partition.
+    """Fetch all partitions of the session, rotating their order so that none is starved.
 
     Partitions that the client cannot see do not shorten the wait for the others.
     """
     broker = context.broker
-    places = list(session.places)
-    if places:
-        turn = max(0, request.share_session_epoch) % len(places)
-        places = [*places[turn:], *places[:turn]]
+    partition_keys = list(session.partition_keys)
+    if partition_keys:
+        turn = max(0, request.share_session_epoch) % len(partition_keys)
+        partition_keys = [*partition_keys[turn:], *partition_keys[:turn]]
     max_bytes = min(request.max_bytes, broker.config.fetch_max_bytes)
     strict = optional(request, "share_acquire_mode", 0) == AcquireMode.RECORD_LIMIT
     limits = ShareFetchLimits(
@@ -154,14 +166,21 @@ async def _fetch(
         AcquireMode.RECORD_LIMIT if strict else AcquireMode.BATCH_OPTIMIZED,
     )
     if not (max_bytes and request.max_records):
-        places = []
-    asked = [_target(session.key.group_id, place, context) for place in places]
-    unknown = [
-        ShareFetchResult(each, each.error)
-        for each in asked
-        if each.error is not None and is_unknown(each.error.code)
+        partition_keys = []
+    requested = [
+        _resolve_target(session.key.group_id, partition_key, context)
+        for partition_key in partition_keys
     ]
-    targets = [each for each in asked if each.error is None or not is_unknown(each.error.code)]
+    unknown = [
+        ShareFetchResult(target, target.error)
+        for target in requested
+        if target.error is not None and is_unknown(target.error.code)
+    ]
+    targets = [
+        target
+        for target in requested
+        if target.error is None or not is_unknown(target.error.code)
+    ]
     fetch = ShareFetch(session.key.member_id, targets, limits, broker.replicas)
     if not targets or fetch.try_complete():
         fetch.done = True
@@ -169,29 +188,33 @@ async def _fetch(
             fetch.answer.set([])
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
-        broker.purgatory.watch(fetch, fetch.waits_for(), deadline_ms)
-    found = await wait_for(fetch.answer)
+        broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
+    fetched = await wait_for(fetch.answer)
     if context.connection_id:  # by now the partitions have their start offsets
-        broker.clients.note_fetch(context.connection_id, context.client_id, session.places)
-    return [*found, *unknown]
+        broker.clients.note_fetch(
+            context.connection_id, context.client_id, session.partition_keys
+        )
+    return [*fetched, *unknown]
 
 
-def _target(group_id: str, place: Place, context: RequestContext) -> ShareFetchTarget:
-    topic_id, index = place
+def _resolve_target(
+    group_id: str, partition_key: PartitionKey, context: RequestContext
+) -> ShareFetchTarget:
+    topic_id, index = partition_key
     topic = context.broker.image.topic_names.get(topic_id)
-    refusal = partition_refusal(place, context)
+    refusal = partition_access_error(partition_key, context)
     if topic is None or refusal is not None:
         return ShareFetchTarget(topic_id, index, topic, error=refusal)
     try:
-        live = context.broker.shares.open(ShareKey(group_id, topic_id, index), topic)
+        runner = context.broker.shares.open(ShareKey(group_id, topic_id, index), topic)
     except KafkaError as error:
         return ShareFetchTarget(topic_id, index, topic, error=error)
-    return ShareFetchTarget(topic_id, index, topic, live)
+    return ShareFetchTarget(topic_id, index, topic, runner)
 
 
-def _shape(
-    found: Sequence[ShareFetchResult],
-    errors: Mapping[Place, KafkaError | None],
+def _build_response(
+    fetched: Sequence[ShareFetchResult],
+    errors: Mapping[PartitionKey, KafkaError | None],
     session: ShareSession | None,
     request: ShareFetchRequest,
     context: RequestContext,
@@ -199,34 +222,43 @@ def _shape(
     epoch = request.share_session_epoch
     group_id = request.group_id or ""
     results: list[tuple[TopicId, Shape]] = []
-    owed = dict(errors)
-    for each in found:
-        place = each.target.place
+    acknowledge_errors = dict(errors)
+    for result in fetched:
+        partition_key = result.target.partition_key
         is_included = True
         if session is not None and epoch != INITIAL_EPOCH:
-            is_included = session.includes(
-                place, has_records=bool(each.acquired), has_error=each.error is not None
+            is_included = session.should_include(
+                partition_key,
+                has_records=bool(result.acquired),
+                has_error=result.error is not None,
             )
         if is_included:
-            results.append((place[0], _partition(each, owed.pop(place, None), context)))
-    for place, error in owed.items():
+            results.append(
+                (
+                    partition_key[0],
+                    _partition_result(
+                        result, acknowledge_errors.pop(partition_key, None), context
+                    ),
+                )
+            )
+    for partition_key, error in acknowledge_errors.items():
         # These partitions have only acknowledgements and no records.
-        empty = ShareFetchResult(ShareFetchTarget(*place))
-        results.append((place[0], _partition(empty, error, context)))
-    refused = [(each.target.place, each.error) for each in found]
+        empty = ShareFetchResult(ShareFetchTarget(*partition_key))
+        results.append((partition_key[0], _partition_result(empty, error, context)))
+    refused = [(result.target.partition_key, result.error) for result in fetched]
     return share_response(group_id, results, refused, context)
 
 
-def _partition(
-    each: ShareFetchResult, refused: KafkaError | None, context: RequestContext
+def _partition_result(
+    result: ShareFetchResult, refused: KafkaError | None, context: RequestContext
 ) -> Shape:
     return {
-        **share_partition_shape(each.target.place, each.error, context),
+        **share_partition_shape(result.target.partition_key, result.error, context),
         "acknowledge_error_code": 0 if refused is None else int(refused.code),
         "acknowledge_error_message": None if refused is None else refused.message,
-        "records": b"".join(batch.view for batch in each.batches),
+        "records": b"".join(batch.view for batch in result.batches),
         "acquired_records": [
             {"first_offset": first, "last_offset": last, "delivery_count": count}
-            for first, last, count in each.acquired
+            for first, last, count in result.acquired
         ],
     }

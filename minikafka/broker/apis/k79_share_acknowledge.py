@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api, error_only
 from minikafka.broker.apis.share_requests import (
-    acknowledged,
+    await_acknowledgements,
     begin_acknowledging,
     check_enabled,
     check_member,
@@ -47,11 +47,11 @@ async def share_acknowledge(request: ShareAcknowledgeRequest, context: RequestCo
     shares = context.broker.shares
     key = session_key(request)
     shares.sessions.find(key, epoch)
-    errors = await acknowledged(begin_acknowledging(request, context))
+    errors = await await_acknowledgements(begin_acknowledging(request, context))
     if epoch == FINAL_EPOCH:
         shares.end_session(key)
     results = [
-        (place[0], share_partition_shape(place, error, context))
-        for place, error in errors.items()
+        (partition_key[0], share_partition_shape(partition_key, error, context))
+        for partition_key, error in errors.items()
     ]
     return share_response(key.group_id, results, errors.items(), context)

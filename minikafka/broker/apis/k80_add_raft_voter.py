@@ -50,7 +50,9 @@ async def add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) 
         raise KafkaError(
             ErrorCode.INVALID_REQUEST, "A voter needs an id, a directory id and a listener."
         )
-    endpoints = tuple(Endpoint(each.name, each.host, each.port) for each in request.listeners)
+    endpoints = tuple(
+        Endpoint(listener.name, listener.host, listener.port) for listener in request.listeners
+    )
     voter = Voter(request.voter_id, directory_id, endpoints)
     machine = quorum.machine
     machine.check_voters_may_change("adding")

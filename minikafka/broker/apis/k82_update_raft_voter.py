@@ -35,7 +35,7 @@ async def update_raft_voter(request: UpdateRaftVoterRequest, context: RequestCon
     """Store a voter's endpoints. The response has the leader, even after an error."""
     error = ErrorCode.NONE
     try:
-        await _update(request, context)
+        await _update_endpoints(request, context)
     except KafkaError as refused:
         error = refused.code
     broker = context.broker
@@ -51,7 +51,7 @@ async def update_raft_voter(request: UpdateRaftVoterRequest, context: RequestCon
     return {"error_code": error, "current_leader": current_leader}
 
 
-async def _update(request: UpdateRaftVoterRequest, context: RequestContext) -> None:
+async def _update_endpoints(request: UpdateRaftVoterRequest, context: RequestContext) -> None:
     broker = context.broker
     machine = broker.quorum.machine
     check_cluster(request, broker.cluster_id)
@@ -64,7 +64,9 @@ async def _update(request: UpdateRaftVoterRequest, context: RequestContext) -> N
         )
     if request.voter_id < 0 or not request.listeners:
         raise KafkaError(ErrorCode.INVALID_REQUEST)
-    endpoints = tuple(Endpoint(each.name, each.host, each.port) for each in request.listeners)
+    endpoints = tuple(
+        Endpoint(listener.name, listener.host, listener.port) for listener in request.listeners
+    )
     voter = Voter(request.voter_id, request.voter_directory_id or ZERO_ID, endpoints)
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
     await broker.quorum.change_voters(lambda voters: update_voter(voters, voter), deadline_ms)

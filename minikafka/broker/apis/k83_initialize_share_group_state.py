@@ -13,7 +13,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.apis.share_state_requests import (
+    error_response_builder,
+    handle_share_partitions,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -22,15 +25,15 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import InitializeShareGroupStateRequest
 
 
-@api(ApiKey.INITIALIZE_SHARE_GROUP_STATE, on_error=refusing({}))
+@api(ApiKey.INITIALIZE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
 async def initialize_share_group_state(
     request: InitializeShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Create or reset the states of share-partitions."""
-    return await answer_each(
+    return await handle_share_partitions(
         request,
         context,
-        lambda coordinator, key, each, now: coordinator.initialize(
-            key, each.state_epoch, each.start_offset, now
+        lambda coordinator, key, partition, now: coordinator.initialize(
+            key, partition.state_epoch, partition.start_offset, now
         ),
     )

@@ -14,7 +14,10 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.apis.share_state_requests import (
+    error_response_builder,
+    handle_share_partitions,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.persister import batch_shapes
 from minikafka.core.shares.share_state_records import StoredShare
@@ -28,23 +31,25 @@ if TYPE_CHECKING:
 _BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
 
 
-@api(ApiKey.READ_SHARE_GROUP_STATE, on_error=refusing(_BLANK))
+@api(ApiKey.READ_SHARE_GROUP_STATE, on_error=error_response_builder(_BLANK))
 async def read_share_group_state(
     request: ReadShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Return the states of share-partitions to their leader."""
-    return await answer_each(
+    return await handle_share_partitions(
         request,
         context,
-        lambda coordinator, key, each, now: coordinator.read(key, each.leader_epoch, now),
-        _shape,
+        lambda coordinator, key, partition, now: coordinator.read(
+            key, partition.leader_epoch, now
+        ),
+        _state_fields,
         _BLANK,
     )
 
 
-def _shape(found: StoredShare) -> Shape:
+def _state_fields(state: StoredShare) -> Shape:
     return {
-        "state_epoch": found.state_epoch,
-        "start_offset": found.start_offset,
-        "state_batches": batch_shapes(found.batches),
+        "state_epoch": state.state_epoch,
+        "start_offset": state.start_offset,
+        "state_batches": batch_shapes(state.batches),
     }

@@ -14,9 +14,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.apis.share_state_requests import (
+    error_response_builder,
+    handle_share_partitions,
+)
 from minikafka.broker.context import RequestContext
-from minikafka.broker.shares.persister import batches_in
+from minikafka.broker.shares.persister import parse_state_batches
 from minikafka.core.shares.share_coordinator import WriteShare
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, optional
@@ -26,24 +29,28 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import WriteShareGroupStateRequest
 
 
-@api(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=refusing({}))
+@api(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
 async def write_share_group_state(
     request: WriteShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Store the states of share-partitions."""
-    return await answer_each(
+    return await handle_share_partitions(
         request,
         context,
-        lambda coordinator, key, each, now: coordinator.write(_command(key, each), now),
+        lambda coordinator, key, partition, now: coordinator.write(
+            _parse_write_command(key, partition), now
+        ),
     )
 
 
-def _command(key: ShareKey, asked: WriteShareGroupStateRequest.PartitionData) -> WriteShare:
+def _parse_write_command(
+    key: ShareKey, partition: WriteShareGroupStateRequest.PartitionData
+) -> WriteShare:
     return WriteShare(
         key,
-        asked.state_epoch,
-        asked.leader_epoch,
-        asked.start_offset,
-        batches_in(asked),
-        optional(asked, "delivery_complete_count", -1),
+        partition.state_epoch,
+        partition.leader_epoch,
+        partition.start_offset,
+        parse_state_batches(partition),
+        optional(partition, "delivery_complete_count", -1),
     )

@@ -13,7 +13,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.apis.share_state_requests import (
+    error_response_builder,
+    handle_share_partitions,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -22,11 +25,11 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteShareGroupStateRequest
 
 
-@api(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=refusing({}))
+@api(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
 async def delete_share_group_state(
     request: DeleteShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Delete the states of share-partitions."""
-    return await answer_each(
-        request, context, lambda coordinator, key, each, now: coordinator.delete(key)
+    return await handle_share_partitions(
+        request, context, lambda coordinator, key, partition, now: coordinator.delete(key)
     )

@@ -16,7 +16,10 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_state_requests import answer_each, refusing
+from minikafka.broker.apis.share_state_requests import (
+    error_response_builder,
+    handle_share_partitions,
+)
 from minikafka.broker.context import RequestContext
 from minikafka.core.shares.share_state_records import StoredShare
 from minikafka.core.wire.shapes import Shape
@@ -31,26 +34,26 @@ _BLANK = MappingProxyType(
 )
 
 
-@api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=refusing(_BLANK))
+@api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=error_response_builder(_BLANK))
 async def read_share_group_state_summary(
     request: ReadShareGroupStateSummaryRequest, context: RequestContext
 ) -> Shape:
     """Return the start offsets of share-partitions."""
-    return await answer_each(
+    return await handle_share_partitions(
         request,
         context,
-        lambda coordinator, key, each, now: coordinator.summary(key),
-        _shape,
+        lambda coordinator, key, partition, now: coordinator.summary(key),
+        _summary_fields,
         _BLANK,
     )
 
 
-def _shape(found: StoredShare | None) -> Shape:
-    if found is None:
+def _summary_fields(state: StoredShare | None) -> Shape:
+    if state is None:
         return {**_BLANK, "start_offset": -1}
     return {
-        "state_epoch": found.state_epoch,
-        "leader_epoch": found.leader_epoch,
-        "start_offset": found.start_offset,
-        "delivery_complete_count": found.complete_count,
+        "state_epoch": state.state_epoch,
+        "leader_epoch": state.leader_epoch,
+        "start_offset": state.start_offset,
+        "delivery_complete_count": state.complete_count,
     }

@@ -22,8 +22,8 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import (
     check_protocol,
     check_subscription,
-    note_member,
-    shown_host,
+    format_client_host,
+    track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api, error_and_message
@@ -57,23 +57,23 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import StreamsGroupHeartbeatRequest
 
 
-def _error_shape(
+def _error_response(
     request: StreamsGroupHeartbeatRequest, error: KafkaError, version: int
 ) -> Shape:
     unchanged = ("active_tasks", "standby_tasks", "warmup_tasks", "partitions_by_user_endpoint")
     return {**error_and_message(request, error, version), **dict.fromkeys(unchanged)}
 
 
-@api(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_shape)
+@api(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_response)
 async def streams_group_heartbeat(
     request: StreamsGroupHeartbeatRequest, context: RequestContext
 ) -> Shape:
-    """Let a member join, stay or leave."""
+    """Add a member to its group, extend its session, or remove it."""
     check_protocol(context, "streams")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
-    topology = None if request.topology is None else _topology(request.topology)
+    topology = None if request.topology is None else _parse_topology(request.topology)
     if topology is not None:
-        _check_names(topology, context)
+        _check_topic_names(topology, context)
     command = StreamsHeartbeat(
         request.group_id,
         request.member_id,
@@ -83,20 +83,22 @@ async def streams_group_heartbeat(
         request.rack_id,
         to_ms(request.rebalance_timeout),
         topology,
-        _owned(request),
+        _parse_owned_tasks(request),
         request.process_id,
         None
         if request.user_endpoint is None
         else (request.user_endpoint.host, request.user_endpoint.port),
-        None if request.client_tags is None else tuple(sorted(_pairs(request.client_tags))),
-        _offsets(request.task_offsets),
-        _offsets(request.task_end_offsets),
+        None
+        if request.client_tags is None
+        else tuple(sorted(_key_value_pairs(request.client_tags))),
+        _parse_task_offsets(request.task_offsets),
+        _parse_task_offsets(request.task_end_offsets),
         request.shutdown_application,
         context.client_id or "",
-        shown_host(context),
+        format_client_host(context),
         gets_tag_status=context.api_version >= 1,
     )
-    note_member(context, request.group_id, request.member_id)
+    track_member_connection(context, request.group_id, request.member_id)
     answer = await wait_for(
         context.broker.groups.write(
             request.group_id,
@@ -104,64 +106,67 @@ async def streams_group_heartbeat(
         )
     )
     failures = create_internal_topics(answer, context)
-    return _response(answer, failures, context.api_version)
+    return _build_response(answer, failures, context.api_version)
 
 
 # --- the request -------------------------------------------------------------------------
 
 
-def _pairs(
+def _key_value_pairs(
     items: Iterable[StreamsGroupHeartbeatRequest.KeyValue],
 ) -> tuple[tuple[str, str], ...]:
-    return tuple((each.key, each.value) for each in items)
+    return tuple((item.key, item.value) for item in items)
 
 
-def _internal_topics(
+def _parse_internal_topics(
     topics: Iterable[StreamsGroupHeartbeatRequest.TopicInfo],
 ) -> tuple[InternalTopic, ...]:
     return tuple(
         InternalTopic(
-            each.name, each.partitions, each.replication_factor, _pairs(each.topic_configs)
+            topic.name,
+            topic.partitions,
+            topic.replication_factor,
+            _key_value_pairs(topic.topic_configs),
         )
-        for each in topics
+        for topic in topics
     )
 
 
-def _topology(given: StreamsGroupHeartbeatRequest.Topology) -> Topology:
+def _parse_topology(topology: StreamsGroupHeartbeatRequest.Topology) -> Topology:
     return Topology(
-        given.epoch,
+        topology.epoch,
         tuple(
             Subtopology(
-                each.subtopology_id,
-                tuple(each.source_topics),
-                tuple(each.source_topic_regex),
-                _internal_topics(each.state_changelog_topics),
-                tuple(each.repartition_sink_topics),
-                _internal_topics(each.repartition_source_topics),
+                subtopology.subtopology_id,
+                tuple(subtopology.source_topics),
+                tuple(subtopology.source_topic_regex),
+                _parse_internal_topics(subtopology.state_changelog_topics),
+                tuple(subtopology.repartition_sink_topics),
+                _parse_internal_topics(subtopology.repartition_source_topics),
                 tuple(
                     CopartitionGroup(
                         tuple(group.source_topics),
                         tuple(group.source_topic_regex),
                         tuple(group.repartition_source_topics),
                     )
-                    for group in each.copartition_groups
+                    for group in subtopology.copartition_groups
                 ),
             )
-            for each in given.subtopologies
+            for subtopology in topology.subtopologies
         ),
     )
 
 
-def _check_names(topology: Topology, context: RequestContext) -> None:
+def _check_topic_names(topology: Topology, context: RequestContext) -> None:
     """Raise KafkaError if a topic is internal, is invalid, or may not be described."""
     names = dict.fromkeys(
         name
-        for each in topology.subtopologies
+        for subtopology in topology.subtopologies
         for name in (
-            *each.source_topics,
-            *each.repartition_sink_topics,
-            *(topic.name for topic in each.repartition_source_topics),
-            *(topic.name for topic in each.state_changelog_topics),
+            *subtopology.source_topics,
+            *subtopology.repartition_sink_topics,
+            *(topic.name for topic in subtopology.repartition_source_topics),
+            *(topic.name for topic in subtopology.state_changelog_topics),
         )
     )
     internal = ",".join(name for name in names if is_internal_topic(name))
@@ -179,48 +184,48 @@ def _check_names(topology: Topology, context: RequestContext) -> None:
     check_subscription(context, names)
 
 
-def _owned(request: StreamsGroupHeartbeatRequest) -> TargetTasks | None:
-    given = request.active_tasks, request.standby_tasks, request.warmup_tasks
-    if all(tasks is None for tasks in given):
+def _parse_owned_tasks(request: StreamsGroupHeartbeatRequest) -> TargetTasks | None:
+    tasks_by_role = request.active_tasks, request.standby_tasks, request.warmup_tasks
+    if all(tasks is None for tasks in tasks_by_role):
         return None
-    if any(tasks is None for tasks in given):
+    if any(tasks is None for tasks in tasks_by_role):
         raise KafkaError(
             ErrorCode.INVALID_REQUEST, "If one task-type is non-null, all must be non-null."
         )
     return TargetTasks(
         *(
             frozenset(
-                TaskId(each.subtopology_id, number)
-                for each in tasks or ()
-                for number in each.partitions
+                TaskId(task_ids.subtopology_id, number)
+                for task_ids in tasks or ()
+                for number in task_ids.partitions
             )
-            for tasks in given
+            for tasks in tasks_by_role
         )
     )
 
 
-def _offsets(
-    given: Sequence[StreamsGroupHeartbeatRequest.TaskOffset] | None,
+def _parse_task_offsets(
+    task_offsets: Sequence[StreamsGroupHeartbeatRequest.TaskOffset] | None,
 ) -> dict[TaskId, int] | None:
-    if given is None:
+    if task_offsets is None:
         return None
-    found: dict[TaskId, int] = {}
-    for each in given:
-        task = TaskId(each.subtopology_id, each.partition)
-        if task in found:
+    offsets: dict[TaskId, int] = {}
+    for task_offset in task_offsets:
+        task = TaskId(task_offset.subtopology_id, task_offset.partition)
+        if task in offsets:
             raise KafkaError(
                 ErrorCode.INVALID_REQUEST,
                 f"Task offsets contain a duplicate entry for subtopology {task.subtopology_id} "
                 f"and partition {task.partition}.",
             )
-        found[task] = each.offset
-    return found
+        offsets[task] = task_offset.offset
+    return offsets
 
 
 # --- the response ------------------------------------------------------------------------
 
 
-def _response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Shape:
+def _build_response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Shape:
     return {
         "member_id": answer.member_id,
         "member_epoch": answer.member_epoch,
@@ -241,18 +246,20 @@ def _response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Sh
         "endpoint_information_epoch": answer.endpoint_epoch,
         "partitions_by_user_endpoint": None
         if answer.endpoints is None
-        else [_endpoint(each) for each in answer.endpoints],
+        else [_describe_endpoint(endpoint) for endpoint in answer.endpoints],
     }
 
 
-def _endpoint(each: EndpointPartitions) -> Shape:
-    host, port = each.endpoint
+def _describe_endpoint(endpoint_partitions: EndpointPartitions) -> Shape:
+    host, port = endpoint_partitions.endpoint
     return {
         "user_endpoint": {"host": host, "port": port},
         "active_partitions": [
-            {"topic": topic, "partitions": numbers} for topic, numbers in each.active
+            {"topic": topic, "partitions": numbers}
+            for topic, numbers in endpoint_partitions.active
         ],
         "standby_partitions": [
-            {"topic": topic, "partitions": numbers} for topic, numbers in each.standby
+            {"topic": topic, "partitions": numbers}
+            for topic, numbers in endpoint_partitions.standby
         ],
     }

@@ -15,8 +15,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.group_requests import check_description, check_protocol
-from minikafka.broker.apis.permissions import NOT_ASKED, refused_topics, shown_operations
+from minikafka.broker.apis.group_requests import check_can_describe_group, check_protocol
+from minikafka.broker.apis.permissions import (
+    NOT_ASKED,
+    authorized_operations_field,
+    unauthorized_topics,
+)
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.streams_requests import assigned_tasks
 from minikafka.broker.context import RequestContext
@@ -47,58 +51,62 @@ _NOT_REQUESTED = 0
 _NOT_STORED = 1
 
 
-def _error_shape(
+def _error_response(
     request: StreamsGroupDescribeRequest, error: KafkaError, version: int
 ) -> Shape:
-    return {"groups": [_refused(group_id, error) for group_id in request.group_ids]}
+    return {"groups": [_group_error(group_id, error) for group_id in request.group_ids]}
 
 
-@api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_shape)
+@api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_response)
 def streams_group_describe(
     request: StreamsGroupDescribeRequest, context: RequestContext
 ) -> Shape:
     """Return the state, the topology and the members of streams groups."""
     check_protocol(context, "streams")
-    wanted = optional(request, "include_topology_description", False)
-    status = {"topology_description_status": _NOT_STORED if wanted else _NOT_REQUESTED}
-    asked = request.include_authorized_operations
+    includes_description = optional(request, "include_topology_description", False)
+    status = {
+        "topology_description_status": _NOT_STORED if includes_description else _NOT_REQUESTED
+    }
+    includes_operations = request.include_authorized_operations
 
-    def described(group_id: str) -> Shape:
+    def describe_group(group_id: str) -> Shape:
         try:
-            check_description(context, group_id)
-            runner = context.broker.groups.of(group_id)
+            check_can_describe_group(context, group_id)
+            runner = context.broker.groups.runner_for(group_id)
             group = runner.read(
-                lambda coordinator: _group(*coordinator.describe_streams_group(group_id))
+                lambda coordinator: _group_result(*coordinator.describe_streams_group(group_id))
             )
-            _check_topics(group["topology"], context)
+            _check_topic_permissions(group["topology"], context)
         except KafkaError as error:
-            return _refused(group_id, error)
-        operations = shown_operations(context, ResourceType.GROUP, group_id, asked=asked)
+            return _group_error(group_id, error)
+        operations = authorized_operations_field(
+            context, ResourceType.GROUP, group_id, is_requested=includes_operations
+        )
         return {**group, **status, "authorized_operations": operations}
 
-    return {"groups": [described(group_id) for group_id in request.group_ids]}
+    return {"groups": [describe_group(group_id) for group_id in request.group_ids]}
 
 
-def _check_topics(topology: Any, context: RequestContext) -> None:
+def _check_topic_permissions(topology: Any, context: RequestContext) -> None:
     """Raise KafkaError if the client may not describe a topic of the topology."""
     names = [
         name
-        for each in topology["subtopologies"]
+        for subtopology in topology["subtopologies"]
         for name in (
-            *each["source_topics"],
-            *each["repartition_sink_topics"],
-            *(topic["name"] for topic in each["repartition_source_topics"]),
-            *(topic["name"] for topic in each["state_changelog_topics"]),
+            *subtopology["source_topics"],
+            *subtopology["repartition_sink_topics"],
+            *(topic["name"] for topic in subtopology["repartition_source_topics"]),
+            *(topic["name"] for topic in subtopology["state_changelog_topics"]),
         )
     ]
-    if refused_topics(context, Operation.DESCRIBE, names):
+    if unauthorized_topics(context, Operation.DESCRIBE, names):
         raise KafkaError(
             ErrorCode.TOPIC_AUTHORIZATION_FAILED,
             "The described group uses topics that the client is not authorized to describe.",
         )
 
 
-def _refused(group_id: str, error: KafkaError) -> Shape:
+def _group_error(group_id: str, error: KafkaError) -> Shape:
     return {
         **error_fields(error),
         "group_id": group_id,
@@ -110,7 +118,7 @@ def _refused(group_id: str, error: KafkaError) -> Shape:
     }
 
 
-def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
+def _group_result(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
     assert group.topology is not None
     return {
         **error_fields(None),
@@ -118,9 +126,9 @@ def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
         "group_state": group.state_name,
         "group_epoch": group.epoch,
         "assignment_epoch": group.assignment_epoch,
-        "topology": _topology(group.topology, latest.configured),
+        "topology": _describe_topology(group.topology, latest.configured),
         "members": [
-            _member(
+            _describe_member(
                 member,
                 group.targets.get(member.member_id, TargetTasks()),
                 latest.task_offsets.get(member.member_id, TaskOffsets()),
@@ -135,41 +143,50 @@ def _group(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
 # --- the topology ------------------------------------------------------------------------
 
 
-def _topology(topology: Topology, configured: ConfiguredTopology | None) -> Shape:
+def _describe_topology(topology: Topology, configured: ConfiguredTopology | None) -> Shape:
     if configured is not None and configured.subtopologies and configured.problem is None:
-        shapes = [_subtopology(each.source, each) for each in configured.subtopologies.values()]
+        shapes = [
+            _describe_subtopology(subtopology.source, subtopology)
+            for subtopology in configured.subtopologies.values()
+        ]
     else:
-        sent = sorted(topology.subtopologies, key=lambda each: each.subtopology_id)
-        shapes = [_subtopology(each, each) for each in sent]
+        sent = sorted(
+            topology.subtopologies, key=lambda subtopology: subtopology.subtopology_id
+        )
+        shapes = [_describe_subtopology(subtopology, subtopology) for subtopology in sent]
     return {"epoch": topology.epoch, "subtopologies": shapes}
 
 
-def _subtopology(source: Subtopology, internal: Subtopology | ConfiguredSubtopology) -> Shape:
+def _describe_subtopology(
+    source: Subtopology, internal: Subtopology | ConfiguredSubtopology
+) -> Shape:
     return {
         "subtopology_id": source.subtopology_id,
         "source_topics": sorted(source.source_topics),
         "repartition_sink_topics": sorted(source.repartition_sink_topics),
-        "state_changelog_topics": _internal_topics(internal.state_changelog_topics),
-        "repartition_source_topics": _internal_topics(internal.repartition_source_topics),
+        "state_changelog_topics": _describe_internal_topics(internal.state_changelog_topics),
+        "repartition_source_topics": _describe_internal_topics(
+            internal.repartition_source_topics
+        ),
     }
 
 
-def _internal_topics(topics: Iterable[InternalTopic]) -> list[Shape]:
+def _describe_internal_topics(topics: Iterable[InternalTopic]) -> list[Shape]:
     return [
         {
-            "name": each.name,
-            "partitions": each.partitions,
-            "replication_factor": each.replication_factor,
-            "topic_configs": [{"key": name, "value": value} for name, value in each.configs],
+            "name": topic.name,
+            "partitions": topic.partitions,
+            "replication_factor": topic.replication_factor,
+            "topic_configs": [{"key": name, "value": value} for name, value in topic.configs],
         }
-        for each in sorted(topics, key=lambda each: each.name)
+        for topic in sorted(topics, key=lambda topic: topic.name)
     ]
 
 
 # --- the members -------------------------------------------------------------------------
 
 
-def _member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) -> Shape:
+def _describe_member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) -> Shape:
     endpoint = member.endpoint
     return {
         "member_id": member.member_id,
@@ -184,15 +201,15 @@ def _member(member: StreamsMember, target: TargetTasks, offsets: TaskOffsets) ->
             None if endpoint is None else {"host": endpoint[0], "port": endpoint[1]}
         ),
         "client_tags": [{"key": name, "value": value} for name, value in member.tags],
-        "task_offsets": _offsets(offsets.offsets),
-        "task_end_offsets": _offsets(offsets.end_offsets),
+        "task_offsets": _describe_task_offsets(offsets.offsets),
+        "task_end_offsets": _describe_task_offsets(offsets.end_offsets),
         "assignment": assigned_tasks(member.assigned),
         "target_assignment": assigned_tasks(target),
         "is_classic": False,
     }
 
 
-def _offsets(offsets: Mapping[TaskId, int]) -> list[Shape]:
+def _describe_task_offsets(offsets: Mapping[TaskId, int]) -> list[Shape]:
     return [
         {"subtopology_id": task.subtopology_id, "partition": task.partition, "offset": offset}
         for task, offset in sorted(offsets.items())

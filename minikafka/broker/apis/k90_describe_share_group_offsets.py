@@ -19,7 +19,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
@@ -45,107 +45,123 @@ _LIST_OFFSETS_VERSION = 7
 _LATEST = -1
 
 
-def _error_shape(
+def _error_response(
     request: DescribeShareGroupOffsetsRequest, error: KafkaError, version: int
 ) -> Shape:
-    return {"groups": [_refused(group.group_id, error) for group in request.groups]}
+    return {"groups": [_group_error(group.group_id, error) for group in request.groups]}
 
 
-def _refused(group_id: str, error: KafkaError) -> Shape:
+def _group_error(group_id: str, error: KafkaError) -> Shape:
     return {"group_id": group_id, "topics": [], **error_fields(error)}
 
 
-@api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_shape)
+@api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_response)
 async def describe_share_group_offsets(
     request: DescribeShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Return the start offsets of share groups."""
     check_enabled(context)
-    return {"groups": [await _group(group, context) for group in request.groups]}
+    return {"groups": [await _describe_group(group, context) for group in request.groups]}
 
 
-async def _group(
+async def _describe_group(
     group: DescribeShareGroupOffsetsRequest.Group, context: RequestContext
 ) -> Shape:
     if not context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id):
         # Kafka sends no message here.
-        return _refused(group.group_id, KafkaError(ErrorCode.GROUP_AUTHORIZATION_FAILED))
+        return _group_error(group.group_id, KafkaError(ErrorCode.GROUP_AUTHORIZATION_FAILED))
     try:
-        asked = list(_asked(group, context))
-        refused = refused_topics(context, Operation.DESCRIBE, [name for name, _ in asked])
+        requested = list(_requested_partitions(group, context))
+        refused = unauthorized_topics(
+            context, Operation.DESCRIBE, [name for name, _ in requested]
+        )
         topics = [
-            await _topic(group.group_id, name, numbers, context)
-            for name, numbers in asked
+            await _describe_topic(group.group_id, name, numbers, context)
+            for name, numbers in requested
             if name not in refused
         ]
         if group.topics is not None:
-            topics += [_hidden(name, numbers) for name, numbers in asked if name in refused]
+            topics += [
+                _unauthorized_topic_result(name, numbers)
+                for name, numbers in requested
+                if name in refused
+            ]
     except KafkaError as error:
-        return _refused(group.group_id, error)
+        return _group_error(group.group_id, error)
     return {"group_id": group.group_id, "topics": topics, **error_fields(None)}
 
 
-def _hidden(name: str, numbers: Iterable[int]) -> Shape:
+def _unauthorized_topic_result(name: str, numbers: Iterable[int]) -> Shape:
     """Return the error result for a topic that the client may not describe."""
     error = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    partitions = [_partition(number, _NO_STATE, -1, error) for number in numbers]
+    partitions = [_partition_result(number, _NO_STATE, -1, error) for number in numbers]
     return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}
 
 
-def _asked(
+def _requested_partitions(
     group: DescribeShareGroupOffsetsRequest.Group, context: RequestContext
 ) -> Iterable[tuple[str, Iterable[int]]]:
     if group.topics is not None:
         return [(topic.topic_name, topic.partitions) for topic in group.topics]
     names = context.broker.image.topic_names
-    found = context.broker.share_groups.initialized(group.group_id)
-    return [(names[each], numbers) for each, numbers in found.items() if each in names]
+    partitions = context.broker.share_groups.initialized(group.group_id)
+    return [
+        (names[topic_id], numbers)
+        for topic_id, numbers in partitions.items()
+        if topic_id in names
+    ]
 
 
-async def _topic(
+async def _describe_topic(
     group_id: str, name: str, numbers: Iterable[int], context: RequestContext
 ) -> Shape:
     topic = context.broker.image.topics.get(name)
     partitions: list[Shape] = []
     for number in numbers:
-        found = _NO_STATE
+        summary = _NO_STATE
         error = None
         lag = -1
         if topic is not None:
-            place = TopicPartition(name, number)
+            topic_partition = TopicPartition(name, number)
             # Like Kafka, send -1 if the share coordinator returns an error.
             with suppress(KafkaError):
-                found = await context.broker.persister.summary(
+                summary = await context.broker.persister.summary(
                     ShareKey(group_id, topic.topic_id, number)
                 )
             try:
-                lag = await _lag(place, found, context)
+                lag = await _compute_lag(topic_partition, summary, context)
             except KafkaError as refusal:
-                found = _NO_ANSWER
+                summary = _NO_ANSWER
                 error = refusal
-        partitions.append(_partition(number, found, lag, error))
+        partitions.append(_partition_result(number, summary, lag, error))
     topic_id = ZERO_ID if topic is None else topic.topic_id
     return {"topic_name": name, "topic_id": topic_id, "partitions": partitions}
 
 
-def _partition(number: int, found: ShareSummary, lag: int, error: KafkaError | None) -> Shape:
+def _partition_result(
+    number: int, summary: ShareSummary, lag: int, error: KafkaError | None
+) -> Shape:
     return {
         "partition_index": number,
-        "start_offset": found.start_offset,
-        "leader_epoch": found.leader_epoch,
+        "start_offset": summary.start_offset,
+        "leader_epoch": summary.leader_epoch,
         "lag": lag,
         **error_fields(error),
     }
 
 
-async def _lag(place: TopicPartition, found: ShareSummary, context: RequestContext) -> int:
-    if found.start_offset == NO_OFFSET or found.complete_count == -1:
+async def _compute_lag(
+    topic_partition: TopicPartition, summary: ShareSummary, context: RequestContext
+) -> int:
+    if summary.start_offset == NO_OFFSET or summary.complete_count == -1:
         return -1
-    end = await _latest_offset(context.broker.services, place)
-    return end - found.start_offset - found.complete_count
+    end = await _fetch_latest_offset(context.broker.services, topic_partition)
+    return end - summary.start_offset - summary.complete_count
 
 
-async def _latest_offset(services: BrokerServices, place: TopicPartition) -> Offset:
+async def _fetch_latest_offset(
+    services: BrokerServices, topic_partition: TopicPartition
+) -> Offset:
     """Ask the leader of a partition for its high watermark.
 
     Counterpart: NetworkPartitionMetadataClient.
@@ -154,18 +170,18 @@ async def _latest_offset(services: BrokerServices, place: TopicPartition) -> Off
         KafkaError: the error of the leader; LEADER_NOT_AVAILABLE if there is none, or if it
             does not respond.
     """
-    state = services.metadata.image.partition(place)
+    state = services.metadata.image.partition(topic_partition)
     if state is None or state.leader == NO_LEADER:
         raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
     partition = {
-        "partition_index": place.partition,
+        "partition_index": topic_partition.partition,
         "current_leader_epoch": -1,
         "timestamp": _LATEST,
     }
     shape = {
         "replica_id": -1,
         "isolation_level": 0,
-        "topics": [{"name": place.topic, "partitions": [partition]}],
+        "topics": [{"name": topic_partition.topic, "partitions": [partition]}],
     }
     request = build_request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
     channel = services.channels.to(state.leader, "latest-offset")
@@ -175,9 +191,9 @@ async def _latest_offset(services: BrokerServices, place: TopicPartition) -> Off
         )
     except ChannelClosed as error:
         raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, str(error)) from error
-    found = answer.topics[0].partitions[0]
-    code = ErrorCode(int(found.error_code))
+    result = answer.topics[0].partitions[0]
+    code = ErrorCode(int(result.error_code))
     if code is not ErrorCode.NONE:
         raise KafkaError(code)
-    offset: Offset = found.offset
+    offset: Offset = result.offset
     return offset

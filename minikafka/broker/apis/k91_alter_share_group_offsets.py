@@ -13,11 +13,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
-from minikafka.broker.shares.share_sessions import Place
+from minikafka.broker.shares.share_sessions import PartitionKey
 from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -42,27 +42,31 @@ async def alter_share_group_offsets(
     if not request.group_id:
         raise default_error(ErrorCode.INVALID_GROUP_ID)
     image = context.broker.image
-    refused = refused_topics(
-        context, Operation.READ, [each.topic_name for each in request.topics]
+    refused = unauthorized_topics(
+        context, Operation.READ, [topic.topic_name for topic in request.topics]
     )
     offsets = {
-        (image.topics[topic.topic_name].topic_id, each.partition_index): each.start_offset
+        (
+            image.topics[topic.topic_name].topic_id,
+            partition.partition_index,
+        ): partition.start_offset
         for topic in request.topics
         if topic.topic_name not in refused
-        for each in topic.partitions
-        if image.partition(TopicPartition(topic.topic_name, each.partition_index)) is not None
+        for partition in topic.partitions
+        if image.partition(TopicPartition(topic.topic_name, partition.partition_index))
+        is not None
     }
-    found: dict[Place, KafkaError | None] = {}
+    errors: dict[PartitionKey, KafkaError | None] = {}
     if request.topics:
-        found = await context.broker.share_groups.reset_offsets(request.group_id, offsets)
+        errors = await context.broker.share_groups.reset_offsets(request.group_id, offsets)
     responses: list[Shape] = []
     for topic in request.topics:
         known = image.topics.get(topic.topic_name)
         topic_id = ZERO_ID if known is None else known.topic_id
         missing = _REFUSED if topic.topic_name in refused else _UNKNOWN
         partitions = [
-            {"partition_index": index, **error_fields(found.get((topic_id, index), missing))}
-            for index in (each.partition_index for each in topic.partitions)
+            {"partition_index": index, **error_fields(errors.get((topic_id, index), missing))}
+            for index in (partition.partition_index for partition in topic.partitions)
         ]
         responses.append(
             {"topic_name": topic.topic_name, "topic_id": topic_id, "partitions": partitions}

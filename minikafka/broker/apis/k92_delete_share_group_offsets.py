@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api, error_and_message, error_fields
 from minikafka.broker.apis.share_requests import check_enabled
 from minikafka.broker.context import RequestContext
@@ -45,20 +45,20 @@ async def delete_share_group_offsets(
     check_group_id(request.group_id)
     topics = context.broker.image.topics
     names = [topic.topic_name for topic in request.topics]
-    refused = refused_topics(context, Operation.READ, names)
+    refused = unauthorized_topics(context, Operation.READ, names)
     ids = {
         name: topics[name].topic_id for name in names if name in topics and name not in refused
     }
     responses: list[Shape] = []
     if names:
-        found = await context.broker.share_groups.delete_topics(
+        errors = await context.broker.share_groups.delete_topics(
             request.group_id, list(ids.values())
         )
         for name in names:
             topic_id = ids.get(name, ZERO_ID)
-            error = found.get(topic_id, _NOTHING if name in ids else _UNKNOWN)
+            error = errors.get(topic_id, _NOTHING if name in ids else _UNKNOWN)
             if name in refused:
                 error = _REFUSED
-            shown_id = topic_id if topic_id in found else ZERO_ID
+            shown_id = topic_id if topic_id in errors else ZERO_ID
             responses.append({"topic_name": name, "topic_id": shown_id, **error_fields(error)})
     return {"error_code": ErrorCode.NONE, "error_message": None, "responses": responses}

@@ -17,7 +17,7 @@ def current_leader(
     return None if state is None else (state.leader, state.leader_epoch)
 
 
-def endpoints(
+def with_leader_endpoint(
     image: MetadataImage, known: Sequence[NodeEndpoint], leader: BrokerId, listener: str
 ) -> Sequence[NodeEndpoint]:
     """Return `known` with the leader's address added, if it is missing.

@@ -26,7 +26,7 @@ class OffsetsInRequest:
     """The offsets of a request, and the errors of its partitions.
 
     Attributes:
-        wanted: the offsets of existing partitions; if the request names one twice, the last one.
+        to_commit: the offsets of existing partitions; if the request names one twice, the last one.
     """
 
     def __init__(self, request: _CommitRequest, context: RequestContext) -> None:
@@ -34,7 +34,7 @@ class OffsetsInRequest:
         self._request = request
         self._codes: dict[object, ErrorCode] = {}
         self._names: dict[object, str] = {}
-        wanted: dict[TopicPartition, OffsetToCommit] = {}
+        to_commit: dict[TopicPartition, OffsetToCommit] = {}
         for topic in request.topics:
             name = optional(topic, "name", None)
             missing = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -44,34 +44,34 @@ class OffsetsInRequest:
                     self._codes[topic.topic_id] = ErrorCode.UNKNOWN_TOPIC_ID
                     continue
                 self._names[topic.topic_id] = name
-            known = image.topics.get(name)
-            count = 0 if known is None else len(known.partitions)
+            topic_image = image.topics.get(name)
+            count = 0 if topic_image is None else len(topic_image.partitions)
             if not context.may(Operation.READ, ResourceType.TOPIC, name):
-                known = None
+                topic_image = None
                 missing = ErrorCode.TOPIC_AUTHORIZATION_FAILED
-            for each in topic.partitions:
-                partition = TopicPartition(name, each.partition_index)
-                if known is None or not 0 <= each.partition_index < count:
+            for commit in topic.partitions:
+                partition = TopicPartition(name, commit.partition_index)
+                if topic_image is None or not 0 <= commit.partition_index < count:
                     self._codes[partition] = missing
                     continue
-                wanted[partition] = OffsetToCommit(
+                to_commit[partition] = OffsetToCommit(
                     name,
-                    each.partition_index,
-                    each.committed_offset,
-                    optional(each, "committed_leader_epoch", NO_LEADER_EPOCH),
-                    each.committed_metadata,
-                    known.topic_id,
+                    commit.partition_index,
+                    commit.committed_offset,
+                    optional(commit, "committed_leader_epoch", NO_LEADER_EPOCH),
+                    commit.committed_metadata,
+                    topic_image.topic_id,
                 )
-        self.wanted = tuple(wanted.values())
+        self.to_commit = tuple(to_commit.values())
 
-    def command(
+    def build_command(
         self,
         generation_id: int,
         *,
         speaks_epochs: bool,
         producer: tuple[ProducerId, int] | None = None,
     ) -> CommitOffsets:
-        """Return the command that commits the wanted offsets."""
+        """Return the command that commits the offsets in `to_commit`."""
         request = self._request
         retention = optional(request, "retention_time", None)
         return CommitOffsets(
@@ -79,20 +79,20 @@ class OffsetsInRequest:
             generation_id,
             optional(request, "member_id", ""),
             optional(request, "group_instance_id", None),
-            self.wanted,
+            self.to_commit,
             -1 if retention is None else to_ms(retention),
             ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION,
             speaks_epochs,
             producer,
         )
 
-    def refused(self, code: ErrorCode) -> Shape:
+    def error_response(self, code: ErrorCode) -> Shape:
         """Return a response with this error. Partitions that do not exist keep their own error."""
-        return self.committed(
-            PartitionResult(each.topic, each.partition, code) for each in self.wanted
+        return self.response_with_results(
+            PartitionResult(offset.topic, offset.partition, code) for offset in self.to_commit
         )
 
-    def committed(self, results: Iterable[PartitionResult]) -> Shape:
+    def response_with_results(self, results: Iterable[PartitionResult]) -> Shape:
         """Return a response with the error of each partition."""
         self._codes.update(
             {TopicPartition(topic, partition): code for topic, partition, code in results}
@@ -101,20 +101,20 @@ class OffsetsInRequest:
 
     def response(self) -> Shape:
         """Return a response with the errors that are known so far."""
-        return _response(self._request, self._code)
+        return _build_response(self._request, self._partition_error_code)
 
-    def _code(self, topic: _Topic, index: int) -> ErrorCode:
+    def _partition_error_code(self, topic: _Topic, index: int) -> ErrorCode:
         name = optional(topic, "name", None) or self._names.get(topic.topic_id)
         key = topic.topic_id if name is None else TopicPartition(name, index)
         return self._codes[key]
 
 
-def commit_refused(request: _CommitRequest, error: KafkaError, version: int) -> Shape:
+def commit_error_response(request: _CommitRequest, error: KafkaError, version: int) -> Shape:
     """Return a response with the same error for all partitions."""
-    return _response(request, lambda topic, index: error.code)
+    return _build_response(request, lambda topic, index: error.code)
 
 
-def _response(request: _CommitRequest, code: Callable[[_Topic, int], ErrorCode]) -> Shape:
+def _build_response(request: _CommitRequest, code: Callable[[_Topic, int], ErrorCode]) -> Shape:
     return {
         "topics": [
             {
@@ -122,10 +122,10 @@ def _response(request: _CommitRequest, code: Callable[[_Topic, int], ErrorCode])
                 "topic_id": optional(topic, "topic_id", None),
                 "partitions": [
                     {
-                        "partition_index": each.partition_index,
-                        "error_code": code(topic, each.partition_index),
+                        "partition_index": partition.partition_index,
+                        "error_code": code(topic, partition.partition_index),
                     }
-                    for each in topic.partitions
+                    for partition in topic.partitions
                 ],
             }
             for topic in request.topics

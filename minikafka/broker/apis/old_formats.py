@@ -18,7 +18,7 @@ from minikafka.core.wire.produce import ProduceRequest
 _FETCH_WITH_TIMESTAMPS = 2
 
 
-def convert_produced(request: ProduceRequest) -> None:
+def up_convert_request(request: ProduceRequest) -> None:
     """Replace the message sets of a request by batches; leave malformed ones for the validation."""
     for topic in request.topics:
         for partition in topic.partitions:
@@ -30,7 +30,7 @@ def convert_produced(request: ProduceRequest) -> None:
                     continue
 
 
-def in_old_format(
+def down_convert_response(
     answer: FetchResponse | Deferred[FetchResponse], version: int
 ) -> FetchResponse | Deferred[FetchResponse]:
     """Return a response with message sets instead of batches, now or later."""
@@ -45,7 +45,8 @@ def in_old_format(
                     partition.error_code = ErrorCode.CORRUPT_MESSAGE
                     records = b""
                 partition.batches = ()
-                partition.records, partition.size = memoryview(records), len(records)
+                partition.records = memoryview(records)
+                partition.size = len(records)
         return response
 
     return map_deferred(answer, convert) if isinstance(answer, Deferred) else convert(answer)

@@ -30,7 +30,9 @@ def require_cluster(context: RequestContext, *operations: Operation) -> None:
 
     The message is that of Kafka's controller, without a dump of the request.
     """
-    if not any(context.may(each, ResourceType.CLUSTER, CLUSTER_NAME) for each in operations):
+    if not any(
+        context.may(operation, ResourceType.CLUSTER, CLUSTER_NAME) for operation in operations
+    ):
         raise KafkaError(
             ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
             f"Request needs {operations[-1].name} permission.",
@@ -48,7 +50,7 @@ def check_permission(
         raise KafkaError(not_authorized(resource_type).code)
 
 
-def refused_topics(
+def unauthorized_topics(
     context: RequestContext, operation: Operation, names: Iterable[str]
 ) -> Collection[str]:
     """Return the topics for which the client lacks a permission; none without an authorizer."""
@@ -61,7 +63,7 @@ def refused_topics(
     }
 
 
-def config_refusal(
+def config_authorization_error(
     context: RequestContext, operation: Operation, config_type: int, name: str
 ) -> KafkaError | None:
     """Return the error if the client may not do this with the configs of a resource, or None.
@@ -81,17 +83,21 @@ def config_refusal(
 # --- authorized operations (KIP-430) -------------------------------------------------------
 
 
-def cluster_operations(context: RequestContext, *, asked: bool) -> int:
+def cluster_operations(context: RequestContext, *, is_requested: bool) -> int:
     """Return the client's authorized operations on the cluster; 0 without DESCRIBE."""
-    if not asked:
+    if not is_requested:
         return NOT_ASKED
     if not context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME):
         return 0
     return context.authorized_operations(ResourceType.CLUSTER, CLUSTER_NAME)
 
 
-def shown_operations(
-    context: RequestContext, resource_type: ResourceType, name: str, *, asked: bool = True
+def authorized_operations_field(
+    context: RequestContext,
+    resource_type: ResourceType,
+    name: str,
+    *,
+    is_requested: bool = True,
 ) -> int:
     """Return the client's authorized operations on a topic or group, if it requested them."""
-    return context.authorized_operations(resource_type, name) if asked else NOT_ASKED
+    return context.authorized_operations(resource_type, name) if is_requested else NOT_ASKED

@@ -9,7 +9,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import (
     ADDS_FROM,
     Unverified,
-    unverified,
+    transaction_to_verify,
 )
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import wait_for
@@ -35,7 +35,7 @@ Refusals: TypeAlias = Mapping[TopicPartition, KafkaError]
 """The partitions whose batches must not be appended, with the error."""
 
 
-def transactions_asked(
+def begin_verifications(
     request: ProduceRequest, context: RequestContext
 ) -> Sequence[Unverified]:
     """Return the batches of a transactional request that the coordinator has to verify.
@@ -46,35 +46,35 @@ def transactions_asked(
     Raises:
         KafkaError: INVALID_PRODUCER_ID_MAPPING if the batches are from several producers.
     """
-    batches = list(_transactional(request, context))
+    batches = list(_transactional_batches(request, context))
     if len({(batch.producer_id, batch.producer_epoch) for _, batch in batches}) > 1:
         raise KafkaError(
             ErrorCode.INVALID_PRODUCER_ID_MAPPING,
             "Transactional records contained more than one producer ID",
         )
-    if not _verifies(context):
+    if not _is_verification_enabled(context):
         return ()
     adds = context.api_version >= ADDS_FROM
-    found = []
+    to_verify = []
     for partition, batch in batches:
-        asked = unverified(partition, batch.producer_id, batch.producer_epoch)
-        if asked is None:
+        transaction = transaction_to_verify(partition, batch.producer_id, batch.producer_epoch)
+        if transaction is None:
             continue
-        found.append(asked)
+        to_verify.append(transaction)
         partition.log.producers.begin_verification(
             batch, context.broker.clock.wall_ms(), has_own_epochs=adds
         )
-    return found
+    return to_verify
 
 
-def _verifies(context: RequestContext) -> bool:
+def _is_verification_enabled(context: RequestContext) -> bool:
     config = context.broker.image.broker_config()
     return context.api_version >= ADDS_FROM or bool(
         config.value("transaction.partition.verification.enable")
     )
 
 
-def _transactional(
+def _transactional_batches(
     request: ProduceRequest, context: RequestContext
 ) -> Iterator[tuple[Partition, Batch]]:
     """Yield the batches that are marked as transactional; only their format is validated."""
@@ -83,50 +83,54 @@ def _transactional(
         name = topic.name
         if name is None and topic.topic_id is not None:
             name = broker.image.topic_names.get(topic.topic_id)
-        for asked in topic.partitions:
-            partition = None if name is None else broker.replicas.partition((name, asked.index))
+        for partition_data in topic.partitions:
+            partition = (
+                None
+                if name is None
+                else broker.replicas.partition((name, partition_data.index))
+            )
             if partition is None:
                 continue
             try:
-                batch = parse_single_batch(asked.records, context.api_version)
+                batch = parse_single_batch(partition_data.records, context.api_version)
             except KafkaError:
                 continue  # `produce` finds the same error
             if batch.attributes & TRANSACTIONAL_BIT and batch.producer_id >= 0:
                 yield partition, batch
 
 
-async def verified_transactions(
+async def verify_transactions(
     request: ProduceRequest,
     context: RequestContext,
-    asked: Sequence[Unverified],
+    to_verify: Sequence[Unverified],
     earlier: Deferred[None] | None,
 ) -> Refusals:
     """Return the partitions that are not part of the transaction, according to the coordinator.
 
     Args:
-        asked: empty if only `earlier` is awaited.
+        to_verify: empty if only `earlier` is awaited.
     """
     transactional_id = request.transactional_id
     assert transactional_id is not None
     refusals: dict[TopicPartition, KafkaError] = {}
-    if asked:
-        refusals |= await _verified(transactional_id, asked, context)
+    if to_verify:
+        refusals |= await _verify_with_retries(transactional_id, to_verify, context)
     if earlier is not None:
         await wait_for(earlier)
-    for each in asked if context.api_version < ADDS_FROM else ():
+    for transaction in to_verify if context.api_version < ADDS_FROM else ():
         try:
-            each.check()
+            transaction.check_not_ended()
         except KafkaError as error:
-            refusals.setdefault(each.partition.topic_partition, error)
-    if _verifies(context):
-        _refuse_unasked(request, context, asked, refusals)
+            refusals.setdefault(transaction.partition.topic_partition, error)
+    if _is_verification_enabled(context):
+        _reject_newly_unverified(request, context, to_verify, refusals)
     return refusals
 
 
-def _refuse_unasked(
+def _reject_newly_unverified(
     request: ProduceRequest,
     context: RequestContext,
-    asked: Sequence[Unverified],
+    to_verify: Sequence[Unverified],
     refusals: dict[TopicPartition, KafkaError],
 ) -> None:
     """Refuse the batches that needed no verification when they arrived, and need it now.
@@ -134,15 +138,17 @@ def _refuse_unasked(
     This broker has become the leader meanwhile, or the transaction has ended. The producer
     sends the batch again, and then the coordinator is asked.
     """
-    known = {each.partition.topic_partition for each in asked}
-    for partition, batch in _transactional(request, context):
+    known = {transaction.partition.topic_partition for transaction in to_verify}
+    for partition, batch in _transactional_batches(request, context):
         name = partition.topic_partition
-        if name not in known and unverified(partition, batch.producer_id, batch.producer_epoch):
+        if name not in known and transaction_to_verify(
+            partition, batch.producer_id, batch.producer_epoch
+        ):
             refusals.setdefault(name, KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
 
 
-async def _verified(
-    transactional_id: str, asked: Sequence[Unverified], context: RequestContext
+async def _verify_with_retries(
+    transactional_id: str, to_verify: Sequence[Unverified], context: RequestContext
 ) -> Refusals:
     """Ask the coordinator; ask again for a moment while the last transaction is completing.
 
@@ -156,21 +162,21 @@ async def _verified(
     limit_ms = config.get_int("add.partitions.to.txn.retry.backoff.max.ms")
     until_ms = broker.clock.monotonic_ms() + min(limit_ms, config.request_timeout_ms)
     while True:
-        refusals = await broker.verifier.verify(transactional_id, asked, version)
+        refusals = await broker.verifier.verify(transactional_id, to_verify, version)
         if (
             version < ADDS_FROM
             or broker.clock.monotonic_ms() >= until_ms
-            or all(each.code != _BUSY for each in refusals.values())
+            or all(refusal.code != _BUSY for refusal in refusals.values())
         ):
             return refusals
         await broker.purgatory.pause(pause_ms)
 
 
-def has_transactional(request: ProduceRequest) -> bool:
+def has_transactional_batch(request: ProduceRequest) -> bool:
     """Return True if a request has a transactional batch, whatever else is wrong with it."""
     for topic in request.topics:
-        for asked in topic.partitions:
-            records = asked.records
+        for partition_data in topic.partitions:
+            records = partition_data.records
             if (
                 records is not None
                 and len(records) >= HEADER_BYTES

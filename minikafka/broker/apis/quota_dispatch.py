@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.dispatch import Dispatcher, as_object
+from minikafka.broker.apis.dispatch import Dispatcher, to_response_object
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Buffer, Connection, Slot
 from minikafka.broker.net.links import LinkTable
@@ -39,7 +39,7 @@ class _LimitedSlot(Slot):
     """The slot of a request whose client has a quota: it mutes the connection.
 
     Args:
-        slot: the place of the response.
+        slot: the slot that receives the response.
         pause: calls a function after some milliseconds.
 
     Attributes:
@@ -48,8 +48,8 @@ class _LimitedSlot(Slot):
     """
 
     __slots__ = (
+        "_call_later",
         "_mutes",
-        "_pause",
         "_slot",
         "busy_s",
         "connection",
@@ -70,7 +70,7 @@ class _LimitedSlot(Slot):
         self.busy_s: float | None = None
         self.throttle_ms = 0
         self._slot = slot
-        self._pause = pause
+        self._call_later = pause
         self._mutes = False
 
     def answer(self, buffers: Sequence[Buffer]) -> None:
@@ -78,12 +78,12 @@ class _LimitedSlot(Slot):
         self.done = True
         self._slot.answer(buffers)
         if self.throttle_ms:
-            self.wait()
-            self._pause(self.throttle_ms, self.connection.unmute)
+            self.mute_connection()
+            self._call_later(self.throttle_ms, self.connection.unmute)
         elif self._mutes:
             self.connection.unmute()
 
-    def wait(self) -> None:
+    def mute_connection(self) -> None:
         """Handle no further request until this one has its response."""
         if not self._mutes:
             self._mutes = True
@@ -127,27 +127,29 @@ class QuotaDispatcher(Dispatcher):
         # A frame that has to pass a link comes here again after that.
         has_arrived = arrived or self._links is None or not self._links.has_client_links
         limited: _LimitedSlot | None = None
-        if has_arrived and self._is_limited(frame, connection):
-            slot = limited = _LimitedSlot(connection, slot, self._time_s(), self._pause)
+        if has_arrived and self._has_quota(frame, connection):
+            slot = limited = _LimitedSlot(connection, slot, self._time_s(), self._call_later)
         super().on_frame(
             frame, connection, slot, listener=listener, from_broker=from_broker, arrived=arrived
         )
         if limited is not None and not limited.done:
             limited.busy_s = self._time_s() - limited.started_s
-            limited.wait()
+            limited.mute_connection()
 
-    def _is_limited(self, frame: memoryview, connection: Connection) -> bool:
+    def _has_quota(self, frame: memoryview, connection: Connection) -> bool:
         try:
             client_id = decode_header(frame).client_id
         except FrameError:
             return False
         return self._quotas.has_limit(connection.session.principal.name, client_id or "")
 
-    def _pause(self, delay_ms: int, action: Callable[[], None]) -> None:
+    def _call_later(self, delay_ms: int, action: Callable[[], None]) -> None:
         deadline_ms = self._broker.clock.monotonic_ms() + delay_ms
         self._broker.purgatory.watch(Alarm(deadline_ms, action), (), deadline_ms)
 
-    def _run(self, registration: Registration, request: Any, context: RequestContext) -> Any:
+    def _run_handler(
+        self, registration: Registration, request: Any, context: RequestContext
+    ) -> Any:
         """Run a handler; a consumer gets at most what its quota allows at once."""
         context.quotas = self._quotas
         if registration.key in _READING:
@@ -155,9 +157,9 @@ class QuotaDispatcher(Dispatcher):
             burst = self._quotas.fetched.burst(context.principal.name, client_id)
             if burst is not None and burst < request.max_bytes:
                 request = replace_fields(request, max_bytes=int(burst))
-        return super()._run(registration, request, context)
+        return super()._run_handler(registration, request, context)
 
-    def _send(
+    def _send_response(
         self,
         header: RequestHeader,
         request: Any,
@@ -168,12 +170,14 @@ class QuotaDispatcher(Dispatcher):
         """Send a response; a Fetch response has no records if the client exceeds a quota."""
         if isinstance(slot, _LimitedSlot) and not slot.closed:
             assert client_frame is not None
-            slot.throttle_ms = self._measure(header, request, value, slot, len(client_frame))
+            slot.throttle_ms = self._record_usage(
+                header, request, value, slot, len(client_frame)
+            )
             if slot.throttle_ms and header.api_key == ApiKey.FETCH and not value.error_code:
-                value = self._emptied(request, value)
-        super()._send(header, request, value, slot, client_frame)
+                value = self._withhold_records(request, value)
+        super()._send_response(header, request, value, slot, client_frame)
 
-    def _reply(
+    def _write_response(
         self,
         header: RequestHeader,
         request: Any,
@@ -185,14 +189,14 @@ class QuotaDispatcher(Dispatcher):
         """Encode a response with the time for which the client is throttled."""
         if value is not None and isinstance(slot, _LimitedSlot) and slot.throttle_ms:
             value = with_throttle_ms(
-                as_object(header.api_key, header.api_version, value), slot.throttle_ms
+                to_response_object(header.api_key, header.api_version, value), slot.throttle_ms
             )
-        super()._reply(header, request, value, slot, client_frame, faults)
+        super()._write_response(header, request, value, slot, client_frame, faults)
 
-    def _measure(
+    def _record_usage(
         self, header: RequestHeader, request: Any, value: Any, slot: _LimitedSlot, size: int
     ) -> int:
-        """Count a request of some bytes; return for how many milliseconds the client must wait."""
+        """Charge a request to the quotas, and return the throttle time in milliseconds."""
         quotas = self._quotas
         key = header.api_key
         client = slot.connection.session.principal.name, header.client_id or ""
@@ -209,13 +213,15 @@ class QuotaDispatcher(Dispatcher):
         if key == ApiKey.PRODUCE:
             return max(throttle_ms, quotas.produced.record(*client, size, now_ms))
         if key in _READING and quotas.fetched.limit(*client) is not None:
-            size = _size(header, value)
+            size = _response_size(header, value)
             throttle_ms = max(throttle_ms, quotas.fetched.record(*client, size, now_ms))
             if throttle_ms and key == ApiKey.FETCH:
                 quotas.fetched.unrecord(*client, size, now_ms)
         return throttle_ms
 
-    def _emptied(self, request: FetchRequest, response: FetchResponse) -> FetchResponse:
+    def _withhold_records(
+        self, request: FetchRequest, response: FetchResponse
+    ) -> FetchResponse:
         """Return the response without records; the client's next request gets them.
 
         As in Kafka, a request that would begin a fetch session begins none.
@@ -231,10 +237,10 @@ class QuotaDispatcher(Dispatcher):
         return FetchResponse(session_id=response.session_id, topics=[])
 
 
-def _size(header: RequestHeader, value: Any) -> int:
+def _response_size(header: RequestHeader, value: Any) -> int:
     """Return the size of a response as Kafka counts it: with its length, without its header."""
     key = header.api_key
     version = header.api_version
     is_flexible = key != ApiKey.FETCH or version >= _FLEXIBLE_FETCH
-    buffers = encode_response(key, version, 0, as_object(key, version, value))
+    buffers = encode_response(key, version, 0, to_response_object(key, version, value))
     return sum(map(len, buffers)) - (5 if is_flexible else 4)

@@ -41,7 +41,7 @@ def error_fields(error: KafkaError | None) -> Shape:
     return {"error_code": error.code, "error_message": error.message}
 
 
-def shown_error(code: ErrorCode, knows_fenced: bool) -> ErrorCode:
+def downgrade_fenced_error(code: ErrorCode, knows_fenced: bool) -> ErrorCode:
     """Return the error code for a client; older versions lack PRODUCER_FENCED (KIP-588)."""
     if code is ErrorCode.PRODUCER_FENCED and not knows_fenced:
         return ErrorCode.INVALID_PRODUCER_EPOCH

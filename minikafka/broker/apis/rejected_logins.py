@@ -7,7 +7,7 @@ from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.wire.shapes import Shape
 
 
-async def rejected(response: Shape, context: RequestContext) -> Shape:
+async def delay_and_disconnect(response: Shape, context: RequestContext) -> Shape:
     """Return the response after the delay that slows down guessing, and close the connection then.
 
     Counterpart: KafkaChannel.DelayedAuthenticationFailureClose; KIP-306.

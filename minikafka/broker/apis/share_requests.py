@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import asdict
 
-from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.registry import error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_group_config import record_lock_duration_ms
-from minikafka.broker.shares.share_sessions import Place, SessionKey
+from minikafka.broker.shares.share_sessions import PartitionKey, SessionKey
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, TopicPartition
@@ -66,7 +66,7 @@ def session_key(request: _ShareRequest) -> SessionKey:
 
 def begin_acknowledging(
     request: _ShareRequest, context: RequestContext
-) -> list[tuple[Place, Deferred[None]]]:
+) -> list[tuple[PartitionKey, Deferred[None]]]:
     """Start to acknowledge records; each partition succeeds or fails on its own.
 
     Members can renew locks only if the request sets `is_renew_ack` (KIP-1222). As in Kafka,
@@ -76,43 +76,46 @@ def begin_acknowledging(
     key = session_key(request)
     types_max = RENEW if optional(request, "is_renew_ack", False) else RENEW - 1
     partitions = [
-        ((topic.topic_id or ZERO_ID, each.partition_index), each.acknowledgement_batches)
+        (
+            (topic.topic_id or ZERO_ID, partition.partition_index),
+            partition.acknowledgement_batches,
+        )
         for topic in request.topics
-        for each in topic.partitions
+        for partition in topic.partitions
     ]
-    some = any(batches for _, batches in partitions)
+    has_acknowledgements = any(batches for _, batches in partitions)
     return [
-        (place, _asked(key, place, batches, types_max, context))
-        for place, batches in partitions
-        if some or partition_refusal(place, context) is not None
+        (partition_key, _acknowledge_partition(key, partition_key, batches, types_max, context))
+        for partition_key, batches in partitions
+        if has_acknowledgements or partition_access_error(partition_key, context) is not None
     ]
 
 
-async def acknowledged(
-    asked: Iterable[tuple[Place, Deferred[None]]],
-) -> dict[Place, KafkaError | None]:
+async def await_acknowledgements(
+    pending: Iterable[tuple[PartitionKey, Deferred[None]]],
+) -> dict[PartitionKey, KafkaError | None]:
     """Return each partition's error, after all acknowledgements are stored or rejected."""
-    errors: dict[Place, KafkaError | None] = {}
-    for place, answer in asked:
+    errors: dict[PartitionKey, KafkaError | None] = {}
+    for partition_key, answer in pending:
         try:
             await wait_for(answer)
         except KafkaError as error:
-            errors[place] = error
+            errors[partition_key] = error
         else:
-            errors[place] = None
+            errors[partition_key] = None
     return errors
 
 
-def _asked(
+def _acknowledge_partition(
     key: SessionKey,
-    place: Place,
+    partition_key: PartitionKey,
     batches: Sequence[_WireBatch],
     types_max: int,
     context: RequestContext,
 ) -> Deferred[None]:
     answer: Deferred[None] = Deferred()
     try:
-        refusal = partition_refusal(place, context)
+        refusal = partition_access_error(partition_key, context)
         if refusal is not None and refusal.code is ErrorCode.UNKNOWN_TOPIC_ID:
             raise refusal
         _check_batches(batches, types_max)
@@ -120,13 +123,13 @@ def _asked(
             raise refusal
         if batches:
             return context.broker.shares.acknowledge(
-                ShareKey(key.group_id, *place),
+                ShareKey(key.group_id, *partition_key),
                 key.member_id,
                 [
                     AcknowledgementBatch(
-                        each.first_offset, each.last_offset, tuple(each.acknowledge_types)
+                        batch.first_offset, batch.last_offset, tuple(batch.acknowledge_types)
                     )
-                    for each in batches
+                    for batch in batches
                 ],
             )
         answer.set(None)
@@ -138,28 +141,30 @@ def _asked(
 def _check_batches(batches: Iterable[_WireBatch], types_max: int) -> None:
     """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
-    for each in batches:
-        first = each.first_offset
-        last = each.last_offset
-        types = each.acknowledge_types
+    for batch in batches:
+        first = batch.first_offset
+        last = batch.last_offset
+        types = batch.acknowledge_types
         fits = len(types) == 1 or (len(types) > 1 and len(types) == last - first + 1)
         if not (end <= first <= last and fits and all(0 <= t <= types_max for t in types)):
             raise KafkaError(ErrorCode.INVALID_REQUEST)
         end = last
 
 
-def partition_refusal(place: Place, context: RequestContext) -> KafkaError | None:
+def partition_access_error(
+    partition_key: PartitionKey, context: RequestContext
+) -> KafkaError | None:
     """Return the error of a partition that does not exist or that the client may not read.
 
     DIVERGENCE(server-errors): with an authorizer, Kafka fails on an unknown topic id.
     """
     image = context.broker.image
-    name = image.topic_names.get(place[0])
+    name = image.topic_names.get(partition_key[0])
     if name is None:
         return KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
     if not context.may(Operation.READ, ResourceType.TOPIC, name):
         return KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    if image.partition(TopicPartition(name, place[1])) is None:
+    if image.partition(TopicPartition(name, partition_key[1])) is None:
         return KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     return None
 
@@ -168,38 +173,42 @@ def partition_refusal(place: Place, context: RequestContext) -> KafkaError | Non
 
 
 def share_partition_shape(
-    place: Place, error: KafkaError | None, context: RequestContext
+    partition_key: PartitionKey, error: KafkaError | None, context: RequestContext
 ) -> Shape:
     """Return a partition, with the current leader if the error means that another broker leads."""
-    leader_id, leader_epoch = _leader(place, error, context)
+    leader_id, leader_epoch = _leader_hint(partition_key, error, context)
     leader = {"leader_id": leader_id, "leader_epoch": leader_epoch}
-    return {"partition_index": place[1], **error_fields(error), "current_leader": leader}
+    return {
+        "partition_index": partition_key[1],
+        **error_fields(error),
+        "current_leader": leader,
+    }
 
 
-def _leader(
-    place: Place, error: KafkaError | None, context: RequestContext
+def _leader_hint(
+    partition_key: PartitionKey, error: KafkaError | None, context: RequestContext
 ) -> tuple[BrokerId, LeaderEpoch]:
     image = context.broker.image
-    name = image.topic_names.get(place[0])
-    found = None
+    name = image.topic_names.get(partition_key[0])
+    leader = None
     if error is not None and error.code in _HINTED and name is not None:
-        found = current_leader(image, TopicPartition(name, place[1]))
-    return (0, 0) if found is None else found
+        leader = current_leader(image, TopicPartition(name, partition_key[1]))
+    return (0, 0) if leader is None else leader
 
 
 def share_response(
     group_id: str,
     results: Iterable[tuple[TopicId, Shape]],
-    refused: Iterable[tuple[Place, KafkaError | None]],
+    refused: Iterable[tuple[PartitionKey, KafkaError | None]],
     context: RequestContext,
 ) -> Shape:
     """Return a response with its partitions, and the addresses of the leaders that they name."""
     image = context.broker.image
     nodes: Sequence[NodeEndpoint] = ()
-    for place, error in refused:
+    for partition_key, error in refused:
         if error is not None and error.code in _HINTED:
-            leader = _leader(place, error, context)
-            nodes = endpoints(image, nodes, leader[0], context.listener)
+            leader = _leader_hint(partition_key, error, context)
+            nodes = with_leader_endpoint(image, nodes, leader[0], context.listener)
     return {
         **error_fields(None),
         "acquisition_lock_timeout": record_lock_duration_ms(image, group_id),

@@ -49,32 +49,34 @@ Decide = Callable[[ShareCoordinator, ShareKey, P, Moment], Decision[T]]
 """Calls the coordinator for one share-partition, with its part of the request."""
 
 
-def refusing(blank: Shape) -> ErrorShape:
+def error_response_builder(blank: Shape) -> ErrorShape:
     """Return a function that builds a response with an error for every share-partition.
 
     Args:
         blank: the other fields that this API requires, with their defaults.
     """
 
-    def refuse(request: _StateRequest[_Partition], error: KafkaError, version: int) -> Shape:
+    def error_response(
+        request: _StateRequest[_Partition], error: KafkaError, version: int
+    ) -> Shape:
         results = partition_results(
             request.topics,
-            lambda _, each: _result(each.partition, error, blank),
+            lambda _, partition: _partition_result(partition.partition, error, blank),
             name="topic_id",
         )
         return {"results": results}
 
-    return refuse
+    return error_response
 
 
-def _result(partition: int, error: KafkaError | None, fields: Shape) -> Shape:
+def _partition_result(partition: int, error: KafkaError | None, fields: Shape) -> Shape:
     return {"partition": partition, **error_fields(error), **fields}
 
 
-async def answer_each(
+async def handle_share_partitions(
     request: _StateRequest[P],
     context: RequestContext,
-    ask: Decide[P, T],
+    decide: Decide[P, T],
     shape: Callable[[T], Shape] = lambda _: {},
     blank: Shape = MappingProxyType({}),
 ) -> Shape:
@@ -85,29 +87,35 @@ async def answer_each(
     context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
     if not request.group_id or any(not topic.partitions for topic in request.topics):
         return {"results": []}
-    asked = [
-        (topic.topic_id, each, _asked(request.group_id, topic, each, context, ask))
+    pending = [
+        (
+            topic.topic_id,
+            partition,
+            _submit_to_coordinator(request.group_id, topic, partition, context, decide),
+        )
         for topic in request.topics
-        for each in topic.partitions
+        for partition in topic.partitions
     ]
     results: list[tuple[object, Shape]] = []
-    for topic_id, each, answer in asked:
+    for topic_id, partition, answer in pending:
         try:
-            found = await wait_for(answer)
+            result = await wait_for(answer)
         except KafkaError as error:
-            results.append((topic_id, _result(each.partition, error, blank)))
+            results.append((topic_id, _partition_result(partition.partition, error, blank)))
         else:
-            results.append((topic_id, _result(each.partition, None, shape(found))))
+            results.append(
+                (topic_id, _partition_result(partition.partition, None, shape(result)))
+            )
     return {"results": by_topic(results, "topic_id")}
 
 
-def _asked(
-    group_id: str, topic: _Topic[P], each: P, context: RequestContext, ask: Decide[P, T]
+def _submit_to_coordinator(
+    group_id: str, topic: _Topic[P], partition: P, context: RequestContext, decide: Decide[P, T]
 ) -> Deferred[T]:
-    key = ShareKey(group_id, topic.topic_id or ZERO_ID, each.partition)
+    key = ShareKey(group_id, topic.topic_id or ZERO_ID, partition.partition)
     try:
         return context.broker.share_state.write(
-            str(key), lambda coordinator, now: ask(coordinator, key, each, now)
+            str(key), lambda coordinator, now: decide(coordinator, key, partition, now)
         )
     except KafkaError as error:
         refused: Deferred[T] = Deferred()

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from minikafka.broker.apis.auto_topics import request_topics
-from minikafka.broker.apis.permissions import refused_topics
+from minikafka.broker.apis.auto_topics import request_topic_creation
+from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.context import RequestContext
 from minikafka.core.groups.records.streams_group_records import (
     AssignedTasks,
@@ -24,13 +24,14 @@ _SHOWN_MAX = 3
 def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestContext) -> str:
     """Start to create the missing topics, and return a text about earlier failures.
 
-    If the client may not create one of them, none is created. A refused topic is requested again after two heartbeat intervals.
+    If the client may not create one of them, none is created. A refused topic is requested again
+    after two heartbeat intervals.
     """
     if not answer.missing:
         return ""
     if not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
-        refused = refused_topics(
-            context, Operation.CREATE, [each.name for each in answer.missing]
+        refused = unauthorized_topics(
+            context, Operation.CREATE, [topic.name for topic in answer.missing]
         )
         if refused:
             return f"; Unauthorized to CREATE on topics {', '.join(refused)}."
@@ -38,33 +39,35 @@ def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestConte
     now_ms = context.broker.clock.monotonic_ms()
     failures = state.failures(now_ms)
     wanted = [
-        each
-        for each in answer.missing
-        if each.name not in failures and each.name not in state.requested
+        topic
+        for topic in answer.missing
+        if topic.name not in failures and topic.name not in state.requested
     ]
     if wanted:
         retry_ms = 2 * answer.heartbeat_interval_ms
-        context.broker.work.spawn(_create(wanted, context, retry_ms))
-    found = [
-        f"{each.name} ({failures[each.name]})"
-        for each in answer.missing
-        if each.name in failures
+        context.broker.work.spawn(_create_topics(wanted, context, retry_ms))
+    failure_texts = [
+        f"{topic.name} ({failures[topic.name]})"
+        for topic in answer.missing
+        if topic.name in failures
     ]
-    if not found:
+    if not failure_texts:
         return ""
-    more = len(found) - _SHOWN_MAX
-    text = ", ".join(found[:_SHOWN_MAX]) + (f" and {more} more" if more > 0 else "")
+    more = len(failure_texts) - _SHOWN_MAX
+    text = ", ".join(failure_texts[:_SHOWN_MAX]) + (f" and {more} more" if more > 0 else "")
     return f"; Creation failed: {text}."
 
 
-async def _create(
+async def _create_topics(
     topics: Sequence[InternalTopic], context: RequestContext, retry_ms: int
 ) -> None:
     state = context.broker.groups.internal_topics
-    names = dict.fromkeys(each.name for each in topics)
+    names = dict.fromkeys(topic.name for topic in topics)
     state.requested |= names
     try:
-        refused = await request_topics([_creatable(each) for each in topics], context)
+        refused = await request_topic_creation(
+            [_creatable_topic(topic) for topic in topics], context
+        )
     finally:
         for name in names:
             del state.requested[name]
@@ -72,7 +75,7 @@ async def _create(
     state.refused |= {name: (reason, until_ms) for name, reason in refused.items()}
 
 
-def _creatable(topic: InternalTopic) -> Shape:
+def _creatable_topic(topic: InternalTopic) -> Shape:
     factor = topic.replication_factor or -1
     return new_topic_shape(topic.name, topic.partitions, factor, topic.configs)
 

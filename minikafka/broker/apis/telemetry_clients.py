@@ -6,7 +6,7 @@ from minikafka.broker.client_telemetry import ClientIdentity
 from minikafka.broker.context import RequestContext
 
 
-def identity(context: RequestContext) -> ClientIdentity:
+def client_identity(context: RequestContext) -> ClientIdentity:
     """Return the client of a request, with the name and version from its ApiVersions request."""
     software = context.broker.clients.software.get(context.connection_id)
     name, version = software or (None, None)

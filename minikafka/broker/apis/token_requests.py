@@ -63,7 +63,7 @@ def principal_shape(principal: Principal, prefix: str = "") -> Shape:
     }
 
 
-def people_shape(owner: Principal, requester: Principal) -> Shape:
+def owner_and_requester_fields(owner: Principal, requester: Principal) -> Shape:
     """Return the fields for the owner of a token and for the user who requested it."""
     return {**principal_shape(owner), **principal_shape(requester, "token_requester_")}
 
@@ -79,7 +79,7 @@ def token_shape(token_id: str, token: DelegationToken, context: RequestContext) 
     }
 
 
-def expiry_refused(request: object, error: KafkaError, version: int) -> Shape:
+def expiry_error_response(request: object, error: KafkaError, version: int) -> Shape:
     """Return the response to a failed request to renew or expire a token."""
     return {"error_code": error.code, "expiry_timestamp": error_time(error)}
 

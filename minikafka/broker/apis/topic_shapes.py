@@ -18,7 +18,7 @@ from minikafka.core.metadata.names import (
 from minikafka.core.wire.shapes import Shape
 
 
-def shown_controller(image: MetadataImage, controller_id: BrokerId | None) -> BrokerId:
+def advertised_controller(image: MetadataImage, controller_id: BrokerId | None) -> BrokerId:
     """Return the broker to name as controller; -1 if no broker is alive.
 
     This is the active controller, or the live broker with the lowest id while the controller is
@@ -55,7 +55,7 @@ def topic_shape(
     }
 
 
-def hidden_topic(name: str | None, topic_id: TopicId | None = None) -> Shape:
+def unauthorized_topic_shape(name: str | None, topic_id: TopicId | None = None) -> Shape:
     """Return the error for a topic that the client may not describe, whether it exists or not."""
     shape = topic_shape(name, topic_id, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     return {**shape, "is_internal": False}

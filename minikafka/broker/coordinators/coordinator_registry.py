@@ -46,7 +46,7 @@ class CoordinatorRegistry(Generic[C]):
         self._new_partition_count = new_partition_count
         self._partitions: dict[int, CoordinatorRunner[C]] = {}
 
-    def _coordinate(self, partition: Partition, leader_epoch: int) -> CoordinatorRunner[C]:
+    def _create_runner(self, partition: Partition, leader_epoch: int) -> CoordinatorRunner[C]:
         """Return a new runner for a partition that this broker leads."""
         raise NotImplementedError
 
@@ -68,33 +68,33 @@ class CoordinatorRegistry(Generic[C]):
             return None
         return state.leader
 
-    def of(self, key: str) -> CoordinatorRunner[C]:
+    def runner_for(self, key: str) -> CoordinatorRunner[C]:
         """Return the runner of a key; raise KafkaError NOT_COORDINATOR if it is not here."""
-        found = self._partitions.get(self.partition_for(key))
-        if found is None:
+        runner = self._partitions.get(self.partition_for(key))
+        if runner is None:
             raise KafkaError(ErrorCode.NOT_COORDINATOR)
-        return found
+        return runner
 
-    def at(self, index: int) -> CoordinatorRunner[C]:
+    def runner_at(self, index: int) -> CoordinatorRunner[C]:
         """Return the loaded runner of a partition.
 
         Raises:
             KafkaError: NOT_LEADER_OR_FOLLOWER, COORDINATOR_LOAD_IN_PROGRESS.
         """
-        found = self._partitions.get(index)
-        if found is None:
+        runner = self._partitions.get(index)
+        if runner is None:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-        if found.loading:
+        if runner.loading:
             raise KafkaError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-        return found
+        return runner
 
     def all(self) -> Sequence[CoordinatorRunner[C]]:
         """Return all runners, ordered by partition."""
-        return [each for _, each in sorted(self._partitions.items())]
+        return [runner for _, runner in sorted(self._partitions.items())]
 
     def write(self, key: str, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
         """Let the coordinator of a key decide; see `CoordinatorRunner.write`."""
-        return self.of(key).write(decide)
+        return self.runner_for(key).write(decide)
 
     # --- changes of role ---------------------------------------------------------------------
 
@@ -104,13 +104,13 @@ class CoordinatorRegistry(Generic[C]):
         if topic != self.topic:
             return
         leader = partition.leader
-        present = self._partitions.get(index)
-        if present is not None and present.closed and not partition.log.holes:
+        runner = self._partitions.get(index)
+        if runner is not None and runner.closed and not partition.log.holes:
             del self._partitions[index]  # it could not read the log
-            present = None
-        if present is not None and (leader is None or leader.tenure is not present.tenure):
+            runner = None
+        if runner is not None and (leader is None or leader.tenure is not runner.tenure):
             del self._partitions[index]
-            present.close()
-            present = None
-        if leader is not None and present is None:
-            self._partitions[index] = self._coordinate(partition, leader.leader_epoch)
+            runner.close()
+            runner = None
+        if leader is not None and runner is None:
+            self._partitions[index] = self._create_runner(partition, leader.leader_epoch)

@@ -114,7 +114,7 @@ class _Write(Delayed):
         self._now = now
         self._failed = failed
 
-    def settle(self, error: ErrorCode) -> None:
+    def complete(self, error: ErrorCode) -> None:
         """Send the answer, unless it was sent already."""
         if self.done:
             return
@@ -131,7 +131,7 @@ class _Write(Delayed):
 
     def expire(self) -> None:
         self.done = False
-        self.settle(coordinator_error(ErrorCode.REQUEST_TIMED_OUT))
+        self.complete(coordinator_error(ErrorCode.REQUEST_TIMED_OUT))
         self._failed()
 
 
@@ -203,8 +203,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._check_active()
         decision = decide(self.coordinator, self._now())
         answer: Deferred[T] = Deferred()
-        self._carry_out(decision, answer)
-        self._arm()
+        self._execute_decision(decision, answer)
+        self._schedule_tick()
         return answer
 
     def read(self, query: Callable[[C], T]) -> T:
@@ -217,7 +217,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._check_active()
         reached: Deferred[None] = Deferred()
         answer = map_deferred(reached, lambda _: query(self.coordinator))
-        self._carry_out(Decision((), None), reached)
+        self._execute_decision(Decision((), None), reached)
         return answer
 
     @property
@@ -240,7 +240,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         waiting = self._waiting
         self._waiting = deque()
         for write in waiting:
-            write.settle(ErrorCode.NOT_COORDINATOR)
+            write.complete(ErrorCode.NOT_COORDINATOR)
         self.coordinator.unload(ErrorCode.NOT_COORDINATOR)
 
     # --- the log -----------------------------------------------------------------------------
@@ -264,14 +264,14 @@ class CoordinatorRunner(Watcher, Generic[C]):
         while waiting and waiting[0].end_offset <= high_watermark:
             write = waiting.popleft()
             self.coordinator.commit(write.records)
-            write.settle(ErrorCode.NONE)
-        self._heard_from_log()
+            write.complete(ErrorCode.NONE)
+        self._on_log_progress()
 
-    def _heard_from_log(self) -> None:
-        self._coordinated(None, None)
-        self._arm()
+    def _on_log_progress(self) -> None:
+        self._on_state_change(None, None)
+        self._schedule_tick()
 
-    def _coordinated(
+    def _on_state_change(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
         """Hook for subclasses, called after each decision.
@@ -282,32 +282,32 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _load(self) -> None:
         """Replay the log. All of it is committed, and no record was added since the start."""
         for batch in self.partition.log.batches():
-            records = self._read(batch)
+            records = self._decode_batch(batch)
             self.coordinator.replay(records)
             self.coordinator.commit(records)
         self.loading = False
         self.coordinator.on_loaded(self._now())
 
-    def _read(self, batch: Batch) -> list[Any]:
+    def _decode_batch(self, batch: Batch) -> list[Any]:
         """Return the decoded records of a batch."""
         if batch.is_control:
             return []
-        found = (
+        decoded = (
             self._codec.decode(record.key, record.value) for record in decode_records(batch)
         )
-        return [record for record in found if record is not None]
+        return [record for record in decoded if record is not None]
 
-    def appended(self, records: Sequence[Any], end_offset: Offset) -> None:
+    def on_appended(self, records: Sequence[Any], end_offset: Offset) -> None:
         """Apply records that another part has just appended, as a transaction marker.
 
         Do not call this method while the runner is loading, since loading reads the whole log.
         """
         self.coordinator.replay(records)
-        self._wait(Decision(tuple(records), None), end_offset, Deferred())
+        self._wait_for_commit(Decision(tuple(records), None), end_offset, Deferred())
 
-    def _carry_out(self, decision: Decision[T], answer: Deferred[T]) -> None:
+    def _execute_decision(self, decision: Decision[T], answer: Deferred[T]) -> None:
         self._append_or_wait(decision, answer)
-        self._coordinated(decision, answer)
+        self._on_state_change(decision, answer)
 
     def _append_or_wait(self, decision: Decision[T], answer: Deferred[T]) -> None:
         if not decision.records:
@@ -316,7 +316,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
                     decision.on_commit(ErrorCode.NONE, self._now())
                 answer.set(decision.result)
             else:
-                self._wait(decision, self._waiting[-1].end_offset, answer)
+                self._wait_for_commit(decision, self._waiting[-1].end_offset, answer)
             return
         try:
             end_offset = self._append(decision.records, decision.producer)
@@ -328,12 +328,14 @@ class CoordinatorRunner(Watcher, Generic[C]):
             return
         if decision.on_commit is None or decision.replays:
             self.coordinator.replay(decision.records)
-        self._wait(decision, end_offset, answer)
+        self._wait_for_commit(decision, end_offset, answer)
         # If the leader is the only in-sync replica, this commits the records and calls `on_wake`.
-        self._replicas.appended(self.partition, -1)
+        self._replicas.on_appended(self.partition, -1)
 
-    def _wait(self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]) -> None:
-        write = _Write(decision, end_offset, answer, self._now, self._heard_from_log)
+    def _wait_for_commit(
+        self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]
+    ) -> None:
+        write = _Write(decision, end_offset, answer, self._now, self._on_log_progress)
         self._waiting.append(write)
         deadline_ms = self._clock.monotonic_ms() + self._commit_timeout_ms
         self._purgatory.watch(write, (), deadline_ms)
@@ -364,7 +366,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _now(self) -> Moment:
         return Moment(self._clock.monotonic_ms(), self._clock.wall_ms())
 
-    def _arm(self) -> None:
+    def _schedule_tick(self) -> None:
         """Set the alarm for the machine's next deadline."""
         deadline_ms = self.coordinator.next_deadline_ms()
         self._alarm = self._purgatory.rearm(self._alarm, deadline_ms, self.tick)
@@ -381,5 +383,5 @@ class CoordinatorRunner(Watcher, Generic[C]):
             return
         while (decision := self.coordinator.tick(self._now())) is not None:
             # Nothing waits for the answer: a later timer, heartbeat or join tries again.
-            self._carry_out(decision, Deferred())
-        self._arm()
+            self._execute_decision(decision, Deferred())
+        self._schedule_tick()

@@ -69,8 +69,8 @@ class ConnectedMembers:
     def __init__(self) -> None:
         self._connections: dict[tuple[str, str], int] = {}
 
-    def note(self, group_id: str, member_id: str, connection_id: int) -> None:
-        """Store the connection of a request; a call within the process has none."""
+    def track(self, group_id: str, member_id: str, connection_id: int) -> None:
+        """Remember the connection of a member; in-process calls have no connection."""
         if member_id and connection_id:
             known = self._connections
             known.pop((group_id, member_id), None)
@@ -106,11 +106,11 @@ class GroupTopics:
         """Follow applied metadata; return the names of the topics that changed."""
         by_name = dict(self.topics.by_name)
         changed: dict[str, None] = {}
-        for name in self._touched(image, delta):
+        for name in self._possibly_changed_topics(image, delta):
             former = by_name.pop(name, None)
             topic = image.topics.get(name)
             if topic is not None:
-                by_name[name] = self._seen(topic, former)
+                by_name[name] = self._build_or_reuse_topic(topic, former)
             if by_name.get(name) is not former:
                 changed[name] = None
         new_at = image.offset if delta.topics_created else self.topics.new_at
@@ -120,7 +120,9 @@ class GroupTopics:
             self.topics = Topics(by_name, self.topics.by_id, image.offset, new_at)
         return tuple(changed)
 
-    def _touched(self, image: MetadataImage, delta: MetadataDelta) -> Iterable[str]:
+    def _possibly_changed_topics(
+        self, image: MetadataImage, delta: MetadataDelta
+    ) -> Iterable[str]:
         racks = {
             broker_id: broker.rack
             for broker_id, broker in image.brokers.items()
@@ -134,7 +136,7 @@ class GroupTopics:
         unlike = sorted(self.topics.by_name.keys() ^ image.topics.keys())
         return dict.fromkeys((*changed, *unlike))
 
-    def _seen(self, topic: TopicImage, former: Topic | None) -> Topic:
+    def _build_or_reuse_topic(self, topic: TopicImage, former: Topic | None) -> Topic:
         known = self._racks
         racks = tuple(
             tuple(known[replica] for replica in partition.replicas if replica in known)
@@ -170,7 +172,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self.connected = ConnectedMembers()
         self.internal_topics = InternalTopicRequests()
 
-    def _coordinate(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
+    def _create_runner(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
         # Groups are a quarter of what a broker would import, and many clusters have none.
         from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
         from minikafka.core.groups.group_coordinator import GroupCoordinator
@@ -190,18 +192,18 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             observer=self._observer,
         )
 
-    def of(self, key: str) -> GroupCoordinatorRunner:
+    def runner_for(self, key: str) -> GroupCoordinatorRunner:
         """Return the runner of a group; raise KafkaError NOT_COORDINATOR if it is not here."""
-        return cast("GroupCoordinatorRunner", super().of(key))
+        return cast("GroupCoordinatorRunner", super().runner_for(key))
 
     def all(self) -> Sequence[GroupCoordinatorRunner]:
         """Return all runners, ordered by partition."""
         return cast("Sequence[GroupCoordinatorRunner]", super().all())
 
-    def skip(self, ms: int, *, first: bool) -> None:
+    def prepare_clock_advance(self, ms: int, *, first: bool) -> None:
         """Prepare for an advance of the clock; see `GroupCoordinator.prepare_clock_skip`."""
-        for each in self.all():
-            each.coordinator.prepare_clock_skip(ms, self.connected, first=first)
+        for runner in self.all():
+            runner.coordinator.prepare_clock_skip(ms, self.connected, first=first)
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
@@ -214,17 +216,17 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         changed = self._topics.update(image, delta)
         if image.configs is not self._configs:
             self._configs = image.configs
-            self._follow_configs(image)
+            self._apply_group_configs(image)
         removed = [name for name, _ in delta.topics_removed]
         topic_ids = [topic_id for _, topic_id in delta.topics_removed]
-        for each in self.all():
-            each.coordinator.update_topics(self._topics.topics, changed)
-            if removed and not each.loading:
-                each.write(
+        for runner in self.all():
+            runner.coordinator.update_topics(self._topics.topics, changed)
+            if removed and not runner.loading:
+                runner.write(
                     lambda coordinator, now: coordinator.on_topics_removed(removed, topic_ids)
                 )
 
-    def _follow_configs(self, image: MetadataImage) -> None:
+    def _apply_group_configs(self, image: MetadataImage) -> None:
         times = {}
         for (kind, name), overrides in image.configs.items():
             if kind != GROUP_RESOURCE:
@@ -236,5 +238,5 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
                 continue
         self._times = times
         self._default_times = GroupTimes.of(image.broker_config(), {})
-        for each in self.all():
-            each.coordinator.set_group_times(self._times, self._default_times)
+        for runner in self.all():
+            runner.coordinator.set_group_times(self._times, self._default_times)

@@ -104,20 +104,20 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
-    def end_on_newcomer(
+    def evict_when_new_member_joins(
         self, leaving: Container[tuple[str, ...]], known: Container[tuple[str, ...]]
     ) -> None:
         """Remove the members in `leaving` as soon as a client outside `known` uses their group."""
         coordinator = self.coordinator
 
-        def check(command: MemberCommand, now: Moment) -> None:
+        def evict_if_new_member(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
             if (group, getattr(command, "member_id", "")) not in known:
                 coordinator.end_sessions(lambda old: old[0] == group and old in leaving, now)
 
-        coordinator.on_command = check
+        coordinator.on_command = evict_if_new_member
 
-    def _coordinated(
+    def _on_state_change(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
         for record in decision.records if decision is not None else ():
@@ -128,19 +128,19 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         if self._observer is not None:
             self._observer.coordinated(self, decision, answer)
 
-    def _read(self, batch: Batch) -> list[GroupRecord]:
+    def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         """Decode a batch, also a transaction marker; mark transactional offsets as pending."""
         if batch.is_control:
             marker = decode_marker(batch)
             if marker is None:
                 return []
             return [TransactionEnded(batch.producer_id, marker.committed)]
-        records: list[GroupRecord] = super()._read(batch)
+        records: list[GroupRecord] = super()._decode_batch(batch)
         if not batch.attributes & TRANSACTIONAL_BIT:
             return records
         return [
-            PendingOffset(batch.producer_id, each)
-            if isinstance(each, OffsetCommitted)
-            else each
-            for each in records
+            PendingOffset(batch.producer_id, record)
+            if isinstance(record, OffsetCommitted)
+            else record
+            for record in records
         ]

@@ -39,51 +39,52 @@ class MarkerSender:
     def __init__(
         self,
         services: BrokerServices,
-        coordinated: CoordinatorRunner[TransactionCoordinator],
+        runner: CoordinatorRunner[TransactionCoordinator],
         owed: MarkersOwed,
         coordinator_epoch: LeaderEpoch,
     ) -> None:
         self._services = services
-        self._coordinated = coordinated
+        self._runner = runner
         self._owed = owed
         self._coordinator_epoch = coordinator_epoch
 
     async def run(self) -> None:
         """Send all markers and complete the transaction; stop if the coordinator moves."""
-        coordinated = self._coordinated
+        runner = self._runner
         owed = self._owed
         if delay_ms := self._services.config.transaction_marker_delay_ms:
             await self._services.purgatory.pause(delay_ms)
-            if coordinated.closed:
+            if runner.closed:
                 return
         left = owed.partitions
         pause_ms = _PAUSE_MS
         while left:
-            asked, gone = group_by_leader(left, self._leader_of)
+            partitions_by_leader, gone = group_by_leader(left, self._leader_of)
             outcomes = dict.fromkeys(gone, MarkerOutcome.NEEDLESS)
-            answers = [(each, self._ask(leader, each)) for leader, each in asked.items()]
+            answers = [
+                (partitions, self._send_markers(leader, partitions))
+                for leader, partitions in partitions_by_leader.items()
+            ]
             for partitions, answer in answers:
-                outcomes.update(await _outcomes(partitions, answer))
-            if coordinated.closed or MarkerOutcome.FENCED in outcomes.values():
+                outcomes.update(await _await_outcomes(partitions, answer))
+            if runner.closed or MarkerOutcome.FENCED in outcomes.values():
                 return
             left = tuple(
-                each
-                for each in left
-                if outcomes.get(each, MarkerOutcome.AGAIN) is MarkerOutcome.AGAIN
+                partition
+                for partition in left
+                if outcomes.get(partition, MarkerOutcome.AGAIN) is MarkerOutcome.AGAIN
             )
             if left:
-                coordinated.coordinator.set_partitions_awaiting_markers(owed, left)
-                pause_ms = await self._pause(pause_ms)
-        while not await self._completed():
-            pause_ms = await self._pause(pause_ms)
+                runner.coordinator.set_partitions_awaiting_markers(owed, left)
+                pause_ms = await self._back_off(pause_ms)
+        while not await self._try_complete_transaction():
+            pause_ms = await self._back_off(pause_ms)
 
-    async def _completed(self) -> bool:
+    async def _try_complete_transaction(self) -> bool:
         """Let the coordinator complete the transaction; return False if that must be tried again."""
         owed = self._owed
         try:
-            await wait_for(
-                self._coordinated.write(lambda machine, now: machine.complete(owed, now))
-            )
+            await wait_for(self._runner.write(lambda machine, now: machine.complete(owed, now)))
         except KafkaError as error:
             return error.code is ErrorCode.NOT_COORDINATOR
         return True
@@ -94,7 +95,9 @@ class MarkerSender:
         state = self._services.metadata.image.partition(partition)
         return None if state is None else state.leader
 
-    def _ask(self, leader: BrokerId, partitions: Sequence[TopicPartition]) -> Deferred[Any]:
+    def _send_markers(
+        self, leader: BrokerId, partitions: Sequence[TopicPartition]
+    ) -> Deferred[Any]:
         owed = self._owed
         marker = {
             "producer_id": owed.producer_id,
@@ -110,13 +113,13 @@ class MarkerSender:
         channel = self._services.channels.to(leader, "markers")
         return channel.request(ApiKey.WRITE_TXN_MARKERS, _MARKERS_VERSION, request)
 
-    async def _pause(self, pause_ms: int) -> int:
+    async def _back_off(self, pause_ms: int) -> int:
         """Wait, and return the length of the next pause."""
         await self._services.purgatory.pause(pause_ms)
         return min(2 * pause_ms, _PAUSE_MAX_MS)
 
 
-async def _outcomes(
+async def _await_outcomes(
     partitions: Sequence[TopicPartition], answer: Deferred[Any]
 ) -> dict[TopicPartition, MarkerOutcome]:
     try:
@@ -124,10 +127,10 @@ async def _outcomes(
     except (ChannelClosed, KafkaError):
         return dict.fromkeys(partitions, MarkerOutcome.AGAIN)
     return {
-        TopicPartition(topic.name, each.partition_index): outcome_of(
-            ErrorCode(int(each.error_code))
+        TopicPartition(topic.name, partition.partition_index): outcome_of(
+            ErrorCode(int(partition.error_code))
         )
         for marker in response.markers
         for topic in marker.topics
-        for each in topic.partitions
+        for partition in topic.partitions
     }

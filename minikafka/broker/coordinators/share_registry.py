@@ -32,7 +32,7 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
             "share.coordinator.snapshot.update.records.per.snapshot"
         )
 
-    def _coordinate(
+    def _create_runner(
         self, partition: Partition, leader_epoch: int
     ) -> CoordinatorRunner[ShareCoordinator]:
         # Imported here because many clusters have no share groups.
@@ -49,13 +49,13 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
         services = self._services
         return CoordinatorRunner(
             partition,
-            ShareCoordinator(self._updates, self._exists),
+            ShareCoordinator(self._updates, self._partition_exists),
             RecordFormat(encode_share_record, decode_share_record),
             self._replicas,
             commit_timeout_ms=services.config.get_int("share.coordinator.write.timeout.ms"),
         )
 
-    def _exists(self, topic_id: TopicId, partition: int) -> bool:
+    def _partition_exists(self, topic_id: TopicId, partition: int) -> bool:
         image = self._services.metadata.image
         name = image.topic_names.get(topic_id)
         return name is not None and image.partition(TopicPartition(name, partition)) is not None
@@ -63,6 +63,6 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
     def on_metadata(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Delete the share state of topics that were deleted."""
         removed = [topic_id for _, topic_id in delta.topics_removed]
-        for each in self.all():
-            if removed and not each.loading:
-                each.write(lambda coordinator, now: coordinator.on_topics_removed(removed))
+        for runner in self.all():
+            if removed and not runner.loading:
+                runner.write(lambda coordinator, now: coordinator.on_topics_removed(removed))

@@ -2,7 +2,7 @@
 
 Counterpart: TransactionCoordinator, TransactionStateManager. KIP-98.
 
-Gives out producer ids, which the controller allocates in blocks.
+`ProducerIds` hands out producer ids, which the controller allocates in blocks.
 
 Counterpart: ProducerIdManager. KIP-730.
 """
@@ -55,13 +55,13 @@ class ProducerIds:
             waiter: Deferred[None] = Deferred()
             self._waiting.append(waiter)
             if self._refill is None:
-                self._refill = self._services.work.spawn(self._allocate())
-                self._refill.on_done(self._refilled)
+                self._refill = self._services.work.spawn(self._allocate_block())
+                self._refill.on_done(self._on_block_allocated)
             await wait_for(waiter)
         self._next += 1
         return self._next - 1
 
-    def _refilled(self, done: Deferred[None]) -> None:
+    def _on_block_allocated(self, done: Deferred[None]) -> None:
         self._refill = None
         waiting = self._waiting
         self._waiting = []
@@ -73,7 +73,7 @@ class ProducerIds:
             else:
                 waiter.set(None)
 
-    async def _allocate(self) -> None:
+    async def _allocate_block(self) -> None:
         services = self._services
         request = build_request(
             ApiKey.ALLOCATE_PRODUCER_IDS,
@@ -104,7 +104,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         self._producer_ids = producer_ids
         self._on_end_asked = on_end_asked
 
-    def _coordinate(
+    def _create_runner(
         self, partition: Partition, leader_epoch: int
     ) -> TransactionCoordinatorRunner:
         # Imported here because many clusters have no transactions.
@@ -125,7 +125,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
             partition, coordinator, self._replicas, services, leader_epoch
         )
 
-    async def write_with_id(
+    async def write_with_producer_id(
         self,
         key: str,
         decide: Callable[[TransactionCoordinator, ProducerId | None, Moment], Decision[T]],

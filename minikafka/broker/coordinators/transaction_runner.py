@@ -49,9 +49,9 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
         timeout_ms = services.config.request_timeout_ms
         super().__init__(partition, coordinator, _CODEC, replicas, commit_timeout_ms=timeout_ms)
 
-    def _coordinated(
+    def _on_state_change(
         self, decision: Decision[Any] | None, answer: Deferred[Any] | None
     ) -> None:
         for owed in self.coordinator.take_pending_markers():
             sender = MarkerSender(self._services, self, owed, self.leader_epoch)
-            self._services.work.keep_going("markers", sender.run())
+            self._services.work.run_until_stopped("markers", sender.run())

@@ -53,7 +53,7 @@ class Unverified(NamedTuple):
     is_fenced: bool = False
     """The log has a later epoch of the producer, so the coordinator need not be asked."""
 
-    def check(self) -> None:
+    def check_not_ended(self) -> None:
         """Refuse the batch if a transaction of the producer has ended since the batch arrived.
 
         Another broker may have led meanwhile, and written the marker.
@@ -75,7 +75,7 @@ class Unverified(NamedTuple):
             raise TransactionUnverified(ErrorCode.INVALID_TXN_STATE, _NOT_ADDED)
 
 
-def unverified(
+def transaction_to_verify(
     partition: Partition, producer_id: ProducerId, producer_epoch: int
 ) -> Unverified | None:
     """Return the transaction to verify; None if it is open or this broker does not lead."""
@@ -108,64 +108,68 @@ class TransactionVerifier:
         self._transactions = transactions
         self._last: dict[str, Deferred[None]] = {}
 
-    def is_under_way(self, transactional_id: str) -> bool:
+    def has_pending_batch(self, transactional_id: str) -> bool:
         """Return True if an earlier batch of the transactional id is not appended yet."""
         return transactional_id in self._last
 
-    def enter(self, transactional_id: str) -> tuple[Deferred[None] | None, Deferred[None]]:
-        """Return the earlier batch to wait for, or None, and the value for `leave`."""
+    def join_queue(self, transactional_id: str) -> tuple[Deferred[None] | None, Deferred[None]]:
+        """Return the earlier batch to wait for, or None, and the value for `leave_queue`."""
         earlier = self._last.get(transactional_id)
-        mine = Deferred[None]()
-        self._last[transactional_id] = mine
-        return earlier, mine
+        own_turn = Deferred[None]()
+        self._last[transactional_id] = own_turn
+        return earlier, own_turn
 
-    def leave(self, transactional_id: str, mine: Deferred[None]) -> None:
+    def leave_queue(self, transactional_id: str, own_turn: Deferred[None]) -> None:
         """Let the next batch continue."""
-        if self._last.get(transactional_id) is mine:
+        if self._last.get(transactional_id) is own_turn:
             del self._last[transactional_id]
-        mine.set(None)
+        own_turn.set(None)
 
     async def verify(
         self,
         transactional_id: str,
-        asked: Sequence[Unverified],
+        to_verify: Sequence[Unverified],
         api_version: int,
     ) -> Mapping[TopicPartition, KafkaError]:
         """Return the partitions that the producer must not write to, each with its error.
 
         Args:
-            asked: the unverified transactions of one producer.
+            to_verify: the unverified transactions of one producer.
             api_version: the version of Produce.
         """
-        if any(each.is_fenced for each in asked):
+        if any(transaction.is_fenced for transaction in to_verify):
             fenced = KafkaError(ErrorCode.INVALID_PRODUCER_EPOCH)
-            others = [each for each in asked if not each.is_fenced]
+            others = [transaction for transaction in to_verify if not transaction.is_fenced]
             refusals = (
                 await self.verify(transactional_id, others, api_version) if others else {}
             )
             return {
                 **refusals,
-                **{each.partition.topic_partition: fenced for each in asked if each.is_fenced},
+                **{
+                    transaction.partition.topic_partition: fenced
+                    for transaction in to_verify
+                    if transaction.is_fenced
+                },
             }
-        partitions = [each.partition.topic_partition for each in asked]
+        partitions = [transaction.partition.topic_partition for transaction in to_verify]
         try:
             adds = api_version >= ADDS_FROM
-            codes = await self._ask(
-                transactional_id, asked[0], partitions, verify_only=not adds
+            codes = await self._send_add_partitions(
+                transactional_id, to_verify[0], partitions, verify_only=not adds
             )
         except ChannelClosed:
             codes = dict.fromkeys(partitions, ErrorCode.NETWORK_EXCEPTION)
         except KafkaError as error:
             codes = dict.fromkeys(partitions, error.code)
         return {
-            partition: _refusal(
+            partition: _error_for_producer(
                 codes.get(partition, ErrorCode.UNKNOWN_SERVER_ERROR), api_version
             )
             for partition in partitions
             if codes.get(partition) is not ErrorCode.NONE
         }
 
-    async def _ask(
+    async def _send_add_partitions(
         self,
         transactional_id: str,
         producer: Unverified,
@@ -193,16 +197,16 @@ class TransactionVerifier:
         if answer.error_code:
             raise KafkaError(int(answer.error_code))
         return {
-            TopicPartition(topic.name, each.partition_index): ErrorCode(
-                int(each.partition_error_code)
+            TopicPartition(topic.name, result.partition_index): ErrorCode(
+                int(result.partition_error_code)
             )
-            for found in answer.results_by_transaction
-            for topic in found.topic_results
-            for each in topic.results_by_partition
+            for transaction_result in answer.results_by_transaction
+            for topic in transaction_result.topic_results
+            for result in topic.results_by_partition
         }
 
 
-def _refusal(code: ErrorCode, api_version: int) -> KafkaError:
+def _error_for_producer(code: ErrorCode, api_version: int) -> KafkaError:
     """Return the error that makes the producer retry, abort, or stop as fenced.
 
     DIVERGENCE(verified-together): the error depends on the version of this request alone.

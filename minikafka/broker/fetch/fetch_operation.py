@@ -13,13 +13,13 @@ from msgspec import Struct
 from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, TargetKey
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
-    is_quiet,
+    accumulated_bytes,
+    is_caught_up,
     is_stale_metadata_error,
-    knows_watermark,
     read_target,
     record_follower_fetch,
     response_order,
-    waiting_bytes,
+    was_watermark_sent,
     watermark_response,
 )
 from minikafka.broker.fetch.idle_partitions import IdlePartitions, PartitionResult
@@ -104,17 +104,17 @@ class FetchOperation(ParkedFetch):
 
     def try_complete(self) -> bool:
         """Answer if there are enough records."""
-        gathered = self._gather(last_try=False)
+        gathered = self._read_partitions(last_try=False)
         if (
             not gathered.urgent
             and gathered.size < self._request.min_bytes
-            and not (gathered.size and self._is_enough(gathered))
+            and not (gathered.size and self._logs_have_min_bytes(gathered))
         ):
             return False
         self._respond(gathered)
         return True
 
-    def _is_enough(self, gathered: _Gathered) -> bool:
+    def _logs_have_min_bytes(self, gathered: _Gathered) -> bool:
         """Return True if the logs have min_bytes, although the response has less.
 
         The limits cut a response at a whole batch. With a limit near min_bytes, the fetch would
@@ -124,7 +124,7 @@ class FetchOperation(ParkedFetch):
         size = sum(
             max(
                 response.size,
-                waiting_bytes(
+                accumulated_bytes(
                     target,
                     from_replica=self._from_replica,
                     committed_only=self._request.isolation_level == READ_COMMITTED,
@@ -142,7 +142,7 @@ class FetchOperation(ParkedFetch):
         may end as soon as this broker applies the next metadata.
         """
         first_of_session = self._full and self._session is not None
-        self._respond(self._gather(last_try=not first_of_session))
+        self._respond(self._read_partitions(last_try=not first_of_session))
 
     def release(self) -> None:
         """Answer now, because the session has sent its next request.
@@ -151,11 +151,11 @@ class FetchOperation(ParkedFetch):
         """
         if not self.done:
             self.finish()
-            self._respond(self._gather(last_try=False))
+            self._respond(self._read_partitions(last_try=False))
 
-    def _gather(self, *, last_try: bool) -> _Gathered:
+    def _read_partitions(self, *, last_try: bool) -> _Gathered:
         if self._idle is not None:
-            self._targets = self._idle.with_changed(self._targets)
+            self._targets = self._idle.add_changed_targets(self._targets)
         gathered = _Gathered([], [])
         replicas = self._replicas
         left = self._max_bytes
@@ -169,8 +169,8 @@ class FetchOperation(ParkedFetch):
         throttles = self._is_throttling()
         looked_at = self._targets if full or session is None else session.dirty
         for key, target in tuple(looked_at.items()):
-            if not full and is_quiet(target, from_replica=from_replica):
-                if knows_watermark(target):
+            if not full and is_caught_up(target, from_replica=from_replica):
+                if was_watermark_sent(target):
                     del looked_at[key]
                 else:
                     gathered.quiet.append((key, target))
@@ -209,7 +209,7 @@ class FetchOperation(ParkedFetch):
         """Note whether a response without records is urgent; return whether to include it."""
         if response.error_code:
             gathered.refused = True
-            if not last_try and self._may_wait(target, response):
+            if not last_try and self._may_wait_for_metadata(target, response):
                 # The follower has applied metadata that this broker has not applied yet.
                 return False
             # As in Kafka, the response waits for records of the partitions that are permitted.
@@ -232,7 +232,9 @@ class FetchOperation(ParkedFetch):
                 gathered.urgent = True
         return True
 
-    def _may_wait(self, target: FetchTarget, response: FetchPartitionResponse) -> bool:
+    def _may_wait_for_metadata(
+        self, target: FetchTarget, response: FetchPartitionResponse
+    ) -> bool:
         """Return True if a follower's error may end when this broker applies newer metadata.
 
         The quorum's leader does not come from applied metadata, so errors of the metadata log

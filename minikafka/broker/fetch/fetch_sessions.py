@@ -111,17 +111,21 @@ class FetchSession(Watcher):
         for key in forgotten:
             self.forget(key)
 
-    def ask(
-        self, key: TargetKey, topic: str | None, topic_id: TopicId | None, asked: FetchPartition
+    def add_or_update_partition(
+        self,
+        key: TargetKey,
+        topic: str | None,
+        topic_id: TopicId | None,
+        requested: FetchPartition,
     ) -> FetchTarget:
         """Add a partition, or change its fetch position; return its target."""
         target = self.targets.get(key)
         if target is None:
-            target = self.targets[key] = FetchTarget(topic, topic_id, asked)
+            target = self.targets[key] = FetchTarget(topic, topic_id, requested)
             target.activity = self.activity
             self._watch(key, target)
         else:
-            target.update(asked)
+            target.update(requested)
         self.dirty[key] = target
         return target
 
@@ -132,7 +136,7 @@ class FetchSession(Watcher):
         self._unresolved.pop(key, None)
         partition = self.watched.pop(key, None)
         if partition is not None:
-            self._leave(partition)
+            self._detach_from_partition(partition)
 
     def mark_for_resend(self, topic: str | None, topic_id: TopicId | None, index: int) -> None:
         """Read a partition again for the next request: the client did not get its records."""
@@ -172,9 +176,9 @@ class FetchSession(Watcher):
         """Retry the parked request once for all changes of this turn."""
         if self.parked is not None and not self._scheduled:
             self._scheduled = True
-            self._schedule(self._retry)
+            self._schedule(self._retry_parked_fetch)
 
-    def _retry(self) -> None:
+    def _retry_parked_fetch(self) -> None:
         self._scheduled = False
         parked = self.parked
         if parked is not None and not parked.done and parked.try_complete():
@@ -197,11 +201,11 @@ class FetchSession(Watcher):
     def _unwatch(self, key: TargetKey, partition: Partition) -> None:
         """Stop watching a deleted partition; a partition of the same name may be created later."""
         self.watched.pop(key, None)
-        self._leave(partition)
+        self._detach_from_partition(partition)
         self._unresolved[key] = self.targets[key]
         self._replicas.roles_changed.watchers[self] = None
 
-    def _leave(self, partition: Partition) -> None:
+    def _detach_from_partition(self, partition: Partition) -> None:
         if self.from_replica and partition.leader is not None:
             partition.leader.on_session_left(self.activity)
         self._keys.pop(partition, None)

@@ -76,11 +76,11 @@ class FetchTarget:
     )
 
     def __init__(
-        self, topic: str | None, topic_id: TopicId | None, asked: FetchPartition
+        self, topic: str | None, topic_id: TopicId | None, requested: FetchPartition
     ) -> None:
         self.topic = topic
         self.topic_id = topic_id
-        self.index = asked.index
+        self.index = requested.index
         self.cached_high_watermark = -1
         self.cached_log_start_offset = -1
         self.partition: Partition | None = None
@@ -90,22 +90,22 @@ class FetchTarget:
         self.rack: str | None = None
         self.refused = False
         self.activity: SessionActivity | None = None
-        self.update(asked)
+        self.update(requested)
 
     @property
     def is_copy(self) -> bool:
         """True if a broker asks for a copy of records that its disk has damaged."""
         return self.current_leader_epoch == COPY_EPOCH and self.replica_id >= 0
 
-    def update(self, asked: FetchPartition) -> None:
+    def update(self, requested: FetchPartition) -> None:
         """Take the values of a later request."""
-        self.fetch_offset = asked.fetch_offset
-        self.max_bytes = asked.max_bytes
-        self.current_leader_epoch = asked.current_leader_epoch
-        self.last_fetched_epoch = asked.last_fetched_epoch
-        self.log_start_offset = asked.log_start_offset
-        self.high_watermark = asked.high_watermark
-        self.directory_id = asked.replica_directory_id
+        self.fetch_offset = requested.fetch_offset
+        self.max_bytes = requested.max_bytes
+        self.current_leader_epoch = requested.current_leader_epoch
+        self.last_fetched_epoch = requested.last_fetched_epoch
+        self.log_start_offset = requested.log_start_offset
+        self.high_watermark = requested.high_watermark
+        self.directory_id = requested.replica_directory_id
         self.noted_by: PartitionLeader | None = None
 
 
@@ -153,7 +153,7 @@ def find_partition(
     Raises:
         KafkaError: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_ID, INCONSISTENT_TOPIC_ID (a new
             topic has the same name), NOT_LEADER_OR_FOLLOWER also for a fetcher that is not a replica, and the errors of
-            `ReplicaManager.leading`.
+            `ReplicaManager.get_leader_partition`.
     """
     known = target.partition
     if known is not None and known.leader is not None:
@@ -164,7 +164,7 @@ def find_partition(
         raise KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     if target.topic is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
-    partition = replicas.leading(
+    partition = replicas.get_leader_partition(
         target.topic,
         target.index,
         target.current_leader_epoch,
@@ -226,7 +226,7 @@ def record_follower_fetch(
     )
 
 
-def is_quiet(target: FetchTarget, *, from_replica: bool) -> bool:
+def is_caught_up(target: FetchTarget, *, from_replica: bool) -> bool:
     """Return True if the fetcher is at the log end, so only the high watermark can be new.
 
     This check is cheaper than a read, and most fetchers are at the end. Fetchers that do not
@@ -249,7 +249,7 @@ def is_quiet(target: FetchTarget, *, from_replica: bool) -> bool:
     )
 
 
-def knows_watermark(target: FetchTarget) -> bool:
+def was_watermark_sent(target: FetchTarget) -> bool:
     """Return True if the session has sent the high watermark of a quiet target."""
     assert target.partition is not None
     return target.partition.log.high_watermark == target.cached_high_watermark
@@ -299,17 +299,23 @@ def read_target(
     in_latest = epoch == log.epochs.latest_epoch and offset <= log.log_end_offset
     may_part = partition.internal or not (in_latest or epoch < 0)
     aborted: list[tuple[ProducerId, Offset]] = []
-    if target.rack is not None and _is_sent_elsewhere(replicas, partition, target, response):
+    if target.rack is not None and _redirect_to_preferred_replica(
+        replicas, partition, target, response
+    ):
         offset = log.high_watermark  # no records are read
     elif may_part and not _report_divergence(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
-        return _out_of_range(response, log, from_replica)
+        return _set_out_of_range_error(response, log, from_replica)
     if log.awaits_copy and _diverges_at_hole(log, response):
         return FetchPartitionResponse(target.index, ErrorCode.KAFKA_STORAGE_ERROR)
     if response.diverging_epoch is None and response.snapshot_id is None:
         if not log.log_start_offset <= offset <= log.log_end_offset:
-            return _out_of_range(response, log, from_replica)
-        limit = log.log_end_offset if from_replica else _client_end(log, offset, committed_only)
+            return _set_out_of_range_error(response, log, from_replica)
+        limit = (
+            log.log_end_offset
+            if from_replica
+            else _consumer_end_offset(log, offset, committed_only)
+        )
         if offset < limit:
             try:
                 records = _read(log, target, limit, max_bytes, at_least_one)
@@ -354,13 +360,13 @@ def _read_error(log: PartitionLog, target: FetchTarget, error: KafkaError) -> Er
     return error.code if is_lost else ErrorCode.KAFKA_STORAGE_ERROR
 
 
-def _client_end(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:
+def _consumer_end_offset(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:
     """Return the end offset of a client's read: Kafka sends the records of one segment."""
     committed = log.last_stable_offset if committed_only else log.high_watermark
     return min(committed, log.end_of_segment(offset)) if offset < committed else committed
 
 
-def waiting_bytes(
+def accumulated_bytes(
     target: FetchTarget, *, from_replica: bool = False, committed_only: bool = False
 ) -> float:
     """Return how many bytes a partition contributes to fetch.min.bytes.
@@ -404,7 +410,7 @@ def _report_divergence(
     return True
 
 
-def _is_sent_elsewhere(
+def _redirect_to_preferred_replica(
     replicas: ReplicaManager,
     partition: Partition,
     target: FetchTarget,
@@ -419,7 +425,7 @@ def _is_sent_elsewhere(
     return True
 
 
-def _out_of_range(
+def _set_out_of_range_error(
     response: FetchPartitionResponse, log: PartitionLog, from_replica: bool
 ) -> FetchPartitionResponse:
     response.error_code = ErrorCode.OFFSET_OUT_OF_RANGE

@@ -27,7 +27,7 @@ class IdlePartition(Struct):
 
     topic: str
     topic_id: TopicId | None
-    asked: FetchPartition
+    request: FetchPartition
     partition: Partition
     response: FetchPartitionResponse
 
@@ -86,38 +86,38 @@ class IdlePartitions(Watcher):
         self._watched.clear()
         self._idle.clear()
 
-    def set_aside(
+    def filter_out_idle(
         self, topic: str | None, topic_id: TopicId | None, partitions: list[FetchPartition]
     ) -> list[FetchPartition]:
         """Add the partitions of one topic to the fetch, and return those that must be read."""
         requested = self.requested
         if topic is None:
-            requested.update({(topic_id, asked.index): None for asked in partitions})
+            requested.update({(topic_id, request.index): None for request in partitions})
             return partitions
         to_read = []
-        for asked in partitions:
-            key = (topic, asked.index)
+        for request in partitions:
+            key = (topic, request.index)
             idle = self._idle.get(key)
             if key in requested:
                 idle = None  # the last of several entries for a partition replaces its target
-            elif idle is None or idle.asked != asked:
-                idle = self._watch(topic, topic_id, asked)
+            elif idle is None or idle.request != request:
+                idle = self._watch_if_idle(topic, topic_id, request)
             requested[key] = idle
             if idle is None:
-                to_read.append(asked)
+                to_read.append(request)
         return to_read
 
-    def _watch(
-        self, topic: str, topic_id: TopicId | None, asked: FetchPartition
+    def _watch_if_idle(
+        self, topic: str, topic_id: TopicId | None, request: FetchPartition
     ) -> IdlePartition | None:
         """Keep the response for a partition; return None if the partition is not idle."""
-        partition = self._replicas.partition((topic, asked.index))
+        partition = self._replicas.partition((topic, request.index))
         if (
             partition is None
             or partition.leader is None
-            or asked.fetch_offset != partition.log.high_watermark
-            or asked.current_leader_epoch not in (partition.leader.leader_epoch, -1)
-            or asked.last_fetched_epoch >= 0
+            or request.fetch_offset != partition.log.high_watermark
+            or request.current_leader_epoch not in (partition.leader.leader_epoch, -1)
+            or request.last_fetched_epoch >= 0
             or topic_id not in (None, partition.topic_id)
             or partition.internal
             or partition.is_doubtful
@@ -126,8 +126,8 @@ class IdlePartitions(Watcher):
         response = watermark_response(partition, self._committed_only)
         # One object for all partitions of a topic, because comparing ids by value is slow.
         shared_id = None if topic_id is None else partition.topic_id
-        idle = IdlePartition(topic, shared_id, asked, partition, response)
-        self._idle[topic, asked.index] = idle
+        idle = IdlePartition(topic, shared_id, request, partition, response)
+        self._idle[topic, request.index] = idle
         partition.high_watermark_moved.watchers[self] = None
         self._watched[partition.high_watermark_moved] = None
         return idle
@@ -145,7 +145,7 @@ class IdlePartitions(Watcher):
             condition.watchers.pop(self, None)
             self._watched.pop(condition, None)
 
-    def with_changed(
+    def add_changed_targets(
         self, targets: dict[TargetKey, FetchTarget]
     ) -> dict[TargetKey, FetchTarget]:
         """Return `targets` and the partitions that are no longer idle, in request order."""
@@ -158,13 +158,13 @@ class IdlePartitions(Watcher):
             for key, idle in self.requested.items()
             if idle is None
             or idle.partition in woken
-            or idle.partition.log.high_watermark != idle.asked.fetch_offset
+            or idle.partition.log.high_watermark != idle.request.fetch_offset
         ]
         woken.clear()
         for key, idle in changed:
             if idle is not None:
                 self.requested[key] = None
-                targets[key] = FetchTarget(idle.topic, idle.topic_id, idle.asked)
+                targets[key] = FetchTarget(idle.topic, idle.topic_id, idle.request)
                 targets[key].any_replica = self._any_replica
         return {key: targets[key] for key, _ in changed}
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 from minikafka.broker.net.forks import keep_from_forks
 from minikafka.broker.net.listening import BACKLOG, bind_sockets
-from minikafka.broker.net.socket_server import Server, accept_no_more
+from minikafka.broker.net.socket_server import Server, stop_accepting
 
 
 class _NoServer(asyncio.Protocol):
@@ -56,7 +56,7 @@ class BalancedPort:
         servers = await asyncio.gather(*self._serving)
         try:
             for server in servers:
-                await accept_no_more(server)
+                await stop_accepting(server)
         finally:
             for server in servers:
                 server.close()

@@ -46,7 +46,7 @@ class ObjectHandler(Protocol):
 class PendingRequest(Deferred[Any]):
     """A request without a response yet."""
 
-    __slots__ = ("api_key", "came", "deadline", "version")
+    __slots__ = ("api_key", "deadline", "early_response", "version")
 
     def __init__(self, api_key: int, version: int, deadline: float) -> None:
         super().__init__()
@@ -54,7 +54,7 @@ class PendingRequest(Deferred[Any]):
         self.version = version
         self.deadline = deadline
         # The response, if it arrived before that of an earlier request.
-        self.came: Deferred[Any] | None = None
+        self.early_response: Deferred[Any] | None = None
 
 
 class Channel:
@@ -113,17 +113,19 @@ class Channel:
             self._watchdog = None
         self.reset("closed")
 
-    def lose(self) -> None:
+    def on_peer_disconnect(self) -> None:
         """End the connection from the other side.
 
         A paused broker first reads the responses that its kernel has received.
         """
         if self.links.is_frozen(self.source):
-            self.links.deliver(self.target, self.source, self._lose_late, self._incarnation)
+            self.links.deliver(
+                self.target, self.source, self._reset_after_thaw, self._incarnation
+            )
         else:
             self.reset("connection lost")
 
-    def _lose_late(self, incarnation: int) -> None:
+    def _reset_after_thaw(self, incarnation: int) -> None:
         if incarnation == self._incarnation:
             self.reset("connection lost")
 
@@ -139,7 +141,7 @@ class Channel:
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         raise NotImplementedError
 
-    def _take(self, pending: PendingRequest) -> bool:
+    def _remove_pending(self, pending: PendingRequest) -> bool:
         """Remove a request from the queue; return False if it already failed."""
         waiting = self._pending
         if waiting and waiting[0] is pending:
@@ -164,7 +166,7 @@ def _response_bytes(pending: PendingRequest, done: Deferred[Any]) -> int:
     """Return the size that a response would have on a socket."""
     try:
         response = done.result()
-    except Exception:  # noqa: BLE001 - `_return` passes the error on
+    except Exception:  # noqa: BLE001 - `_deliver_response` passes the error on
         return 0
     return sum(map(len, encode_response(pending.api_key, pending.version, 0, response)))
 
@@ -194,14 +196,16 @@ class MemoryChannel(Channel):
         self.links.deliver(
             self.source,
             self.target,
-            self._arrive,
+            self._deliver_request,
             pending,
             request,
             self._incarnation,
             size=size,
         )
 
-    def _arrive(self, pending: PendingRequest, request: object, incarnation: int) -> None:
+    def _deliver_request(
+        self, pending: PendingRequest, request: object, incarnation: int
+    ) -> None:
         if incarnation != self._incarnation:
             return
         handler = self._find()
@@ -219,7 +223,7 @@ class MemoryChannel(Channel):
             lambda done: self.links.deliver(
                 self.target,
                 self.source,
-                self._return,
+                self._deliver_response,
                 pending,
                 done,
                 incarnation,
@@ -227,17 +231,19 @@ class MemoryChannel(Channel):
             )
         )
 
-    def _return(self, pending: PendingRequest, done: Deferred[Any], incarnation: int) -> None:
+    def _deliver_response(
+        self, pending: PendingRequest, done: Deferred[Any], incarnation: int
+    ) -> None:
         if incarnation != self._incarnation:
             return
-        pending.came = done
+        pending.early_response = done
         # A listener may reset the channel, which replaces the queue.
-        while self._pending and (came := self._pending[0].came) is not None:
+        while self._pending and (early_response := self._pending[0].early_response) is not None:
             answer = self._pending.popleft()
             # Break the reference cycle, so that both are freed at once.
-            answer.came = None
+            answer.early_response = None
             try:
-                value = came.result()
+                value = early_response.result()
             except (KafkaError, ChannelClosed) as error:
                 answer.fail(error)
             except Exception as error:  # noqa: BLE001 - over TCP it would close the connection

@@ -15,7 +15,7 @@ from contextlib import suppress
 from struct import Struct
 from typing import Protocol, TypeAlias, cast
 
-from minikafka.broker.net.descriptors import make_room
+from minikafka.broker.net.descriptors import ensure_spare_descriptors
 from minikafka.broker.net.frame_memory import new_memory
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
@@ -49,11 +49,11 @@ _HTTP_METHODS = (
 )
 
 
-def _nothing() -> None:
+def _do_nothing() -> None:
     pass
 
 
-def _bad_frame(data: bytes, frame_bytes_max: int) -> str:
+def _describe_bad_frame(data: bytes, frame_bytes_max: int) -> str:
     """Describe what a client sent instead of a frame with a valid length."""
     if data.startswith(_HTTP_METHODS):
         return "it sent an HTTP request; the HTTP API has a port of its own"
@@ -66,7 +66,7 @@ def _bad_frame(data: bytes, frame_bytes_max: int) -> str:
     )
 
 
-def _client_reason(error: Exception | None) -> str:
+def _describe_disconnect(error: Exception | None) -> str:
     """Describe the end of a connection that the broker did not close."""
     if error is None:
         return "the client closed it"
@@ -94,7 +94,7 @@ class Slot:
         """Set the response, length included; empty if the request has none (acks=0)."""
         self.buffers = buffers
         self.done = True
-        self._connection.answered()
+        self._connection.schedule_flush()
 
     def close(self, reason: str = "") -> None:
         """Close the connection instead of responding."""
@@ -204,23 +204,24 @@ class Connection(asyncio.BufferedProtocol):
         self._writer = SocketWriter.of(transport)
         peer = transport.get_extra_info("peername")
         if peer:
-            self.peer_host, self.peer_port = str(peer[0]), int(peer[1])
+            self.peer_host = str(peer[0])
+            self.peer_port = int(peer[1])
         sock = transport.get_extra_info("socket")
         if self.closed:
             # The listener stopped after it accepted this connection.
             transport.close()
-        elif sock is not None and not make_room(sock.fileno()):
+        elif sock is not None and not ensure_spare_descriptors(sock.fileno()):
             self.refuse(
                 "the process has no file descriptors left; raise the limit with ulimit -n"
             )
         elif self._held:
-            self._check_reading()
+            self._pause_or_resume_reading()
         if self.on_made is not None and not self.closed:
             self.on_made(self)
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.check_dropped()
-        self._reason = self.reason or _client_reason(exc)
+        self._reason = self.reason or _describe_disconnect(exc)
         self.closed = True
         self._slots.clear()
         self._large = None
@@ -239,9 +240,9 @@ class Connection(asyncio.BufferedProtocol):
         if self.idle is not None:
             self.idle.note_activity()
         if not self._is_silent:
-            self._turns.entered(self._received, nbytes)
+            self._turns.run_and_drain(self._on_bytes_received, nbytes)
 
-    def _received(self, nbytes: int) -> None:
+    def _on_bytes_received(self, nbytes: int) -> None:
         self._corked = True
         try:
             if self._large is not None:
@@ -249,15 +250,15 @@ class Connection(asyncio.BufferedProtocol):
                 if self._large_filled == len(self._large):
                     frame = self._large
                     self._large = None
-                    self._take(frame)
+                    self._dispatch_frame(frame)
             else:
                 self._filled += nbytes
                 grow = self._filled == len(self._scratch) < SCRATCH_BYTES
-                self._split()
+                self._split_frames()
                 if grow:
-                    self._grow()
+                    self._grow_read_buffer()
                 if self._filled or self._reading_paused:
-                    self._check_reading()
+                    self._pause_or_resume_reading()
         finally:
             self._corked = False
             if self._slots and self._slots[0].done:
@@ -265,13 +266,13 @@ class Connection(asyncio.BufferedProtocol):
 
     def pause_writing(self) -> None:
         self._writing_paused = True
-        self._check_reading()
+        self._pause_or_resume_reading()
 
     def resume_writing(self) -> None:
         self._writing_paused = False
-        self._go_on()
-        self._check_reading()
-        self.answered()
+        self._resume_large_write()
+        self._pause_or_resume_reading()
+        self.schedule_flush()
 
     def eof_received(self) -> bool:
         return False
@@ -303,7 +304,7 @@ class Connection(asyncio.BufferedProtocol):
         self.close(reason)
 
     def expire(self, reason: str) -> bool:
-        """Close an idle connection, which is no mistake of the client; False during `hold`."""
+        """Close an idle connection without a warning; return False if the broker is paused."""
         if not self._held:
             if self.on_refused is not None and not self.closed:
                 self.on_refused(self.client_id, reason, None)
@@ -322,7 +323,7 @@ class Connection(asyncio.BufferedProtocol):
             self.idle.cancel()
 
     def check_dropped(self) -> None:
-        """Do `silence` if the connection was idle for longer than the network allows."""
+        """Silence the connection if it was idle for longer than the network allows."""
         if self.idle is not None and not self.closed:
             self.idle.check_dropped()
 
@@ -363,14 +364,14 @@ class Connection(asyncio.BufferedProtocol):
         if self._mutes:
             self._mutes -= 1
             if not self._mutes and (self._filled or self._postponed or self._reading_paused):
-                self._turns.soon(self._after_mute)
+                self._turns.soon(self._resume_requests)
 
-    def _after_mute(self) -> None:
+    def _resume_requests(self) -> None:
         while self._postponed and not self._mutes:
             self._postponed.popleft()()
         if not self.closed and not self._mutes and not self._held:
-            self._split()
-            self._check_reading()
+            self._split_frames()
+            self._pause_or_resume_reading()
 
     def abort(self, reason: str = "") -> None:
         """Reset the connection, as the kernel does if a process dies."""
@@ -388,23 +389,23 @@ class Connection(asyncio.BufferedProtocol):
     def hold(self) -> None:
         """Stop reading and writing until `release`."""
         self._held = True
-        self._check_reading()
+        self._pause_or_resume_reading()
 
     def release(self) -> None:
         """Continue after `hold`."""
         self._held = False
         if self._filled:
-            self._turns.soon(self._after_mute)
-        self._go_on()
-        self._check_reading()
-        self.answered()
+            self._turns.soon(self._resume_requests)
+        self._resume_large_write()
+        self._pause_or_resume_reading()
+        self.schedule_flush()
 
-    def _go_on(self) -> None:
+    def _resume_large_write(self) -> None:
         """Send the rest of a large response, if the socket takes it."""
         if self._writer is not None and not self._held and not self._writing_paused:
-            self._writer.go_on()
+            self._writer.send_pending()
 
-    def answered(self) -> None:
+    def schedule_flush(self) -> None:
         """Schedule a write, because a slot has its response."""
         if self._corked or self._flush_scheduled or self.closed:
             return
@@ -450,13 +451,13 @@ class Connection(asyncio.BufferedProtocol):
                     self._transport.writelines(buffers)
                     # Some releases of CPython 3.12 and 3.13 omit this call after `writelines`,
                     # and queue without limit for a client that does not read.
-                    getattr(self._transport, "_maybe_pause_protocol", _nothing)()
+                    getattr(self._transport, "_maybe_pause_protocol", _do_nothing)()
         if self._last is not None and slots and slots[0] is self._last:
             self.close(self._reason_of_last)
         elif self._reading_paused:
-            self._check_reading()
+            self._pause_or_resume_reading()
 
-    def _split(self) -> None:
+    def _split_frames(self) -> None:
         """Split the read buffer into frames, and move an incomplete one to its start."""
         scratch = self._scratch
         filled = self._filled
@@ -464,17 +465,19 @@ class Connection(asyncio.BufferedProtocol):
         while filled - position >= 4 and not self.closed and not self._mutes:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not 0 < length <= self._frame_bytes_max:
-                self.refuse(_bad_frame(bytes(scratch[position:filled]), self._frame_bytes_max))
+                self.refuse(
+                    _describe_bad_frame(bytes(scratch[position:filled]), self._frame_bytes_max)
+                )
                 return
             start = position + 4
             end = position + 4 + length
             if end > filled:
                 if length + 4 > len(scratch) // 4:
-                    self._begin_large(length, start, filled)
+                    self._begin_large_frame(length, start, filled)
                     return
                 break
             # Copy exactly the frame, because the log keeps its memory.
-            self._take(memoryview(bytearray(scratch[start:end])))
+            self._dispatch_frame(memoryview(bytearray(scratch[start:end])))
             position = end
         if self._mutes and position < filled:
             self._consumed = position
@@ -485,27 +488,27 @@ class Connection(asyncio.BufferedProtocol):
                 scratch[:rest] = bytes(scratch[position:filled])
             self._filled = rest
 
-    def _grow(self) -> None:
+    def _grow_read_buffer(self) -> None:
         """Enlarge the read buffer after a read has filled it."""
         scratch = memoryview(bytearray(SCRATCH_BYTES))
         scratch[: self._filled] = self._scratch[: self._filled]
         self._scratch = scratch
 
-    def _begin_large(self, length: int, start: int, filled: int) -> None:
+    def _begin_large_frame(self, length: int, start: int, filled: int) -> None:
         """Receive a large frame directly into its own memory."""
         self._large = new_memory(length)
         self._large_filled = filled - start
         self._large[: self._large_filled] = self._scratch[start:filled]
         self._consumed = self._filled = 0
 
-    def _take(self, frame: memoryview) -> None:
+    def _dispatch_frame(self, frame: memoryview) -> None:
         slot = Slot(self)
         self._slots.append(slot)
         if len(self._slots) >= PENDING_MAX:
-            self._check_reading()
+            self._pause_or_resume_reading()
         self._handler.on_frame(frame, self, slot)
 
-    def _check_reading(self) -> None:
+    def _pause_or_resume_reading(self) -> None:
         """Pause reading if the client reads too slowly or has too many pending requests."""
         full = self._filled == len(self._scratch)
         busy = self._writing_paused or self._held or full or len(self._slots) >= PENDING_MAX

@@ -20,14 +20,14 @@ class ConnectionRecord(Struct, frozen=True):
     """One connection of a client, as its broker sees it.
 
     Attributes:
-        id: counts the connections of the cluster from 1.
+        id: the number of the connection within the cluster, starting at 1.
         listener: name of the broker's listener.
-        client_id: from the first request; None before.
+        client_id: the `client.id` of the first request; None until that request arrives.
         address: `host:port` of the client.
         state: a silent connection is open, and a fault drops all its data.
         reason: why it is silent or closed; empty if it is open.
-        opened_ms: milliseconds since 1970, on the cluster's clock.
-        closed_ms: the same; None if it is not closed.
+        opened_ms: when the connection was opened, in milliseconds since 1970 on the cluster's clock.
+        closed_ms: when the connection was closed; None if it is still open.
     """
 
     id: int
@@ -57,21 +57,21 @@ class ConnectionLog:
         self._open: dict[Connection, _Opened] = {}
         self._closed: deque[ConnectionRecord] = deque(maxlen=CLOSED_MAX)
 
-    def opened(self, broker: int, listener: str, connection: Connection) -> None:
+    def on_opened(self, broker: int, listener: str, connection: Connection) -> None:
         """Add a connection that a broker has accepted."""
         self._open[connection] = _Opened(next(self._ids), broker, listener, self._wall_ms())
 
-    def closed(self, connection: Connection, reason: str = "the broker closed it") -> None:
+    def on_closed(self, connection: Connection, reason: str = "the broker closed it") -> None:
         """Keep the record of a connection that has ended; an earlier reason has precedence."""
         if connection in self._open:
-            self._closed.append(self._record(connection, reason))
+            self._closed.append(self._build_record(connection, reason))
             del self._open[connection]
 
     def end_all(self, broker: int, reason: str) -> None:
-        """Note that the process of a broker ends."""
+        """Record all connections of a broker as closed, because its process exits."""
         for connection, opened in list(self._open.items()):
             if opened.broker == broker:
-                self.closed(connection, reason)
+                self.on_closed(connection, reason)
 
     def forget_closed(self) -> None:
         """Remove the records of closed connections."""
@@ -79,10 +79,10 @@ class ConnectionLog:
 
     def records(self) -> list[ConnectionRecord]:
         """Return all records in the order in which the connections were opened."""
-        present = (self._record(each, "") for each in self._open)
-        return sorted([*self._closed, *present], key=lambda each: each.id)
+        present = (self._build_record(connection, "") for connection in self._open)
+        return sorted([*self._closed, *present], key=lambda record: record.id)
 
-    def _record(self, connection: Connection, ending: str) -> ConnectionRecord:
+    def _build_record(self, connection: Connection, ending: str) -> ConnectionRecord:
         connection.check_dropped()
         number, broker, listener, opened_ms = self._open[connection]
         reason = connection.reason or ending

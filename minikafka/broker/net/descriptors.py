@@ -16,7 +16,7 @@ _OWN_DESCRIPTORS = 64
 logger = logging.getLogger(__name__)
 
 
-def make_room(descriptor: int) -> bool:
+def ensure_spare_descriptors(descriptor: int) -> bool:
     """Raise the soft limit, up to the hard limit, if a new descriptor is in its upper half.
 
     Return False if the descriptor is one of the last, which the broker's files need.
@@ -39,7 +39,7 @@ def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
     """
     reported = False
 
-    def handle(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    def handle_loop_error(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         nonlocal reported
         error = context.get("exception")
         if isinstance(error, ValueError) and "._start_serving(" in context["message"]:
@@ -48,7 +48,7 @@ def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
             loop.default_exception_handler(context)
             return
         limit = descriptor_limit() or 0
-        make_room(limit)
+        ensure_spare_descriptors(limit)
         # With a higher limit, asyncio accepts the connection after a second.
         if not reported and (descriptor_limit() or 0) == limit:
             reported = True
@@ -57,4 +57,4 @@ def report_lack_of_descriptors(loop: asyncio.AbstractEventLoop) -> None:
                 "ulimit -n, or close connections"
             )
 
-    loop.set_exception_handler(handle)
+    loop.set_exception_handler(handle_loop_error)

@@ -31,7 +31,9 @@ def _drop_sockets() -> None:
         with suppress(OSError):  # another thread was closing it
             # The sockets of the simulator have no descriptor.
             taken.update(
-                each.getsockname()[:2] for each in server.sockets if each.fileno() >= 0
+                listener.getsockname()[:2]
+                for listener in server.sockets
+                if listener.fileno() >= 0
             )
     _servers.clear()
     if not taken:
@@ -43,7 +45,7 @@ def _drop_sockets() -> None:
         with suppress(OSError), open(os.devnull, "rb", buffering=0) as null:
             for descriptor in map(int, os.listdir("/dev/fd")):
                 host, port = _local_address(descriptor)
-                if any((each, port) in taken for each in (host, *_ANY_HOST)):
+                if any((bound_host, port) in taken for bound_host in (host, *_ANY_HOST)):
                     os.dup2(null.fileno(), descriptor, inheritable=False)
     finally:
         _socket.setdefaulttimeout(timeout)
@@ -52,14 +54,14 @@ def _drop_sockets() -> None:
 def _local_address(descriptor: int) -> tuple[str, int]:
     """Return the host and port of a TCP socket; the port is -1 for any other descriptor."""
     with suppress(OSError):
-        found = _socket.socket(fileno=descriptor)
+        sock = _socket.socket(fileno=descriptor)
         try:
-            is_internet = found.family in (_socket.AF_INET, _socket.AF_INET6)
-            if is_internet and found.type == _socket.SOCK_STREAM:
-                host, port = found.getsockname()[:2]
+            is_internet = sock.family in (_socket.AF_INET, _socket.AF_INET6)
+            if is_internet and sock.type == _socket.SOCK_STREAM:
+                host, port = sock.getsockname()[:2]
                 return host, port
         finally:
-            found.detach()
+            sock.detach()
     return "", -1
 
 

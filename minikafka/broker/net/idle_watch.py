@@ -47,7 +47,7 @@ class IdleWatch:
         self._active_s = time.time()
         self._timer: Timer | None = None
         if idle_max_ms >= 0:
-            self._check_at(self._active_s + idle_max_ms / 1000)
+            self._schedule_check(self._active_s + idle_max_ms / 1000)
 
     def note_activity(self) -> None:
         """Note a read or a write; silence the connection if the network has dropped it."""
@@ -66,14 +66,14 @@ class IdleWatch:
         if self._timer is not None:
             self._timer.cancel()
 
-    def _check_at(self, when: float) -> None:
-        self._timer = self._time.call_at(when, self._check, self._active_s)
+    def _schedule_check(self, when: float) -> None:
+        self._timer = self._time.call_at(when, self._expire_if_idle, self._active_s)
 
-    def _check(self, active_s: float) -> None:
+    def _expire_if_idle(self, active_s: float) -> None:
         limit_s = self._idle_max_ms / 1000
         if self._active_s != active_s:
-            self._check_at(self._active_s + limit_s)
+            self._schedule_check(self._active_s + limit_s)
         elif limit_s > self._links.drop_idle_s:
             self._silence(DropIdle.reason)  # the network would not deliver the close
         elif not self._expire(f"it was idle for connections.max.idle.ms={self._idle_max_ms}"):
-            self._check_at(self._time.time() + max(limit_s, 1))
+            self._schedule_check(self._time.time() + max(limit_s, 1))

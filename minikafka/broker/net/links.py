@@ -51,7 +51,7 @@ class _Link:
     def is_slow(self) -> bool:
         return bool(any(self.latency) or self.jitter or self.bandwidth < inf)
 
-    def recall(self) -> None:
+    def requeue_in_flight(self) -> None:
         """Let data that is queued for the former bandwidth wait for a new departure."""
         if self.bandwidth < inf:
             self.round = self.round + 1
@@ -109,13 +109,13 @@ class LinkTable:
         # In most clusters no link is ever cut or delayed.
         link = self._links.get((source, target)) if self._links else None
         if self._frozen and self._is_frozen(source, target):
-            self._link(source, target).waiting.append((callback, args, size))
+            self._get_or_create_link(source, target).waiting.append((callback, args, size))
         elif link is None:
             self._turns.soon(callback, *args)
         elif link.cut or link.in_flight or link.is_slow:
             link.waiting.append((callback, args, size))
             if not link.cut:
-                self._depart(source, target, link)
+                self._schedule_delivery(source, target, link)
         else:
             self._turns.soon(callback, *args)
 
@@ -123,30 +123,30 @@ class LinkTable:
         self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
     ) -> None:
         """Cut every link from `a` to `b`, and also the way back unless `oneway`."""
-        others = sorted(self._expanded(b), key=str)
-        for source in sorted(self._expanded(a), key=str):
+        others = sorted(self._expand_clients(b), key=str)
+        for source in sorted(self._expand_clients(a), key=str):
             for target in others:
-                self._link(source, target).cut = True
+                self._get_or_create_link(source, target).cut = True
                 if not oneway:
-                    self._link(target, source).cut = True
+                    self._get_or_create_link(target, source).cut = True
 
     def set_link(self, fault: SetLink) -> None:
         """Slow down data from `a` to `b`, and back unless `oneway`; see `ClusterNetwork.set_link`."""
         latency = fault.latency
         jitter = fault.jitter
         bandwidth = fault.bandwidth
-        pairs = list(product(self._expanded(fault.a), self._expanded(fault.b)))
+        pairs = list(product(self._expand_clients(fault.a), self._expand_clients(fault.b)))
         for pair in pairs if fault.oneway else (*pairs, *((to, of) for of, to in pairs)):
-            link = self._link(*pair)
+            link = self._get_or_create_link(*pair)
             if latency is not None:
                 link.latency = latency if isinstance(latency, tuple) else (latency, latency)
             if jitter is not None:
                 link.jitter = jitter
             if bandwidth is not None:
-                link.recall()
+                link.requeue_in_flight()
                 link.bandwidth = bandwidth
                 self.has_bandwidth = True
-        self._let_go()
+        self._release_waiting_data()
 
     def cuts(self) -> list[tuple[Endpoint, Endpoint]]:
         """Return sender and receiver of each link that is cut."""
@@ -155,11 +155,11 @@ class LinkTable:
     def heal(self) -> None:
         """Remove all cuts and delays, and deliver the data that was kept."""
         for link in self._links.values():
-            link.recall()
+            link.requeue_in_flight()
             link.repair()
         self.has_bandwidth = False
         self.drop_idle_s = inf
-        self._let_go()
+        self._release_waiting_data()
 
     def freeze(self, host: Endpoint) -> None:
         """Keep all data from and to a host, as if its process were suspended.
@@ -171,7 +171,7 @@ class LinkTable:
     def thaw(self, host: Endpoint) -> None:
         """Deliver the data that was kept for a frozen host, in order."""
         self._frozen.pop(host, None)
-        self._let_go()
+        self._release_waiting_data()
 
     def is_frozen(self, host: Endpoint) -> bool:
         """Return True between `freeze` and `thaw`."""
@@ -186,11 +186,13 @@ class LinkTable:
         """Return True if neither end is frozen, and neither direction is cut."""
         return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
 
-    def meet(self, client_id: str) -> None:
+    def register_client(self, client_id: str) -> None:
         """Note a client that has sent a request. A new one gets the faults of `CLIENTS`."""
         if self.has_client_links and client_id not in self.clients:
-            for pair, model in [each for each in self._links.items() if CLIENTS in each[0]]:
-                link = self._link(*(client_id if end == CLIENTS else end for end in pair))
+            for pair, model in [entry for entry in self._links.items() if CLIENTS in entry[0]]:
+                link = self._get_or_create_link(
+                    *(client_id if end == CLIENTS else end for end in pair)
+                )
                 link.cut = model.cut
                 link.latency = model.latency
                 link.jitter = model.jitter
@@ -199,11 +201,11 @@ class LinkTable:
         if len(self.clients) > CLIENTS_MAX:
             del self.clients[next(iter(self.clients))]
 
-    def _expanded(self, ends: Iterable[Endpoint]) -> list[Endpoint]:
+    def _expand_clients(self, ends: Iterable[Endpoint]) -> list[Endpoint]:
         given = list(ends)
         return [*given, *self.clients] if CLIENTS in given else given
 
-    def _link(self, source: Endpoint, target: Endpoint) -> _Link:
+    def _get_or_create_link(self, source: Endpoint, target: Endpoint) -> _Link:
         if isinstance(source, str) or isinstance(target, str):
             self.has_client_links = True
         return self._links.setdefault((source, target), _Link())
@@ -211,22 +213,22 @@ class LinkTable:
     def _is_frozen(self, source: Endpoint, target: Endpoint) -> bool:
         return source in self._frozen or target in self._frozen
 
-    def _let_go(self) -> None:
+    def _release_waiting_data(self) -> None:
         """Deliver the waiting data of links that are neither cut nor frozen any more."""
         for (source, target), link in self._links.items():
             if not link.cut and not self._is_frozen(source, target):
                 while link.in_flight < len(link.waiting):
-                    self._depart(source, target, link)
+                    self._schedule_delivery(source, target, link)
 
-    def _depart(self, source: Endpoint, target: Endpoint, link: _Link) -> None:
-        delay = self._delay(link)
+    def _schedule_delivery(self, source: Endpoint, target: Endpoint, link: _Link) -> None:
+        delay = self._next_delay(link)
         link.in_flight += 1
         if delay:
-            self._turns.later(delay, self._arrive, source, target, link, link.round)
+            self._turns.later(delay, self._deliver_oldest, source, target, link, link.round)
         else:
-            self._turns.soon(self._arrive, source, target, link, link.round)
+            self._turns.soon(self._deliver_oldest, source, target, link, link.round)
 
-    def _delay(self, link: _Link) -> float:
+    def _next_delay(self, link: _Link) -> float:
         """Return the seconds until the next data that departs has arrived."""
         delay, greatest = link.latency
         if greatest != delay:
@@ -241,7 +243,9 @@ class LinkTable:
             delay += link.free_at - now
         return delay
 
-    def _arrive(self, source: Endpoint, target: Endpoint, link: _Link, sent_in: int) -> None:
+    def _deliver_oldest(
+        self, source: Endpoint, target: Endpoint, link: _Link, sent_in: int
+    ) -> None:
         """Deliver the oldest data, whichever delay has ended: so jitter keeps the order."""
         if sent_in != link.round:
             return

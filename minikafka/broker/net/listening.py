@@ -46,11 +46,11 @@ async def listen(
     loop = asyncio.get_running_loop()
     create = partial(loop.create_server, protocol, backlog=BACKLOG, start_serving=accept_now)
     is_simulated = hasattr(loop, "wall_ns")  # a simulated machine has a single address
-    addresses = [host] if is_simulated else _addresses(host, port)
+    addresses = [host] if is_simulated else _addresses_to_bind(host, port)
 
     async def bind() -> asyncio.Server:
         if host in ("", "::"):
-            return await create(sock=all_interfaces(port))
+            return await create(sock=bind_all_interfaces(port))
         if len(addresses) == 1:
             return await create(addresses[0], port)
         # For port 0, asyncio would give each address a different port.
@@ -72,8 +72,8 @@ async def listen(
 def bind_sockets(host: str, port: int) -> list[socket.socket]:
     """Return a socket that does not listen yet for each address of a host; see `listen`."""
     if host in ("", "::"):
-        return [all_interfaces(port)]
-    addresses = _addresses(host, port)
+        return [bind_all_interfaces(port)]
+    addresses = _addresses_to_bind(host, port)
     for _ in range(0 if port else _PORT_RETRIES_MAX):
         try:
             return _bind_all(addresses, port)
@@ -106,7 +106,7 @@ def _free_port(host: str) -> int:
     return port
 
 
-def _addresses(host: str, port: int) -> list[str]:
+def _addresses_to_bind(host: str, port: int) -> list[str]:
     if host.lower() not in ("127.0.0.1", "localhost"):
         return [host]
     if not has_ipv6_loopback():
@@ -140,7 +140,7 @@ def has_ipv6_loopback() -> bool:
     return True
 
 
-def all_interfaces(port: int) -> socket.socket:
+def bind_all_interfaces(port: int) -> socket.socket:
     """Return a socket that is bound to all interfaces, IPv4 and IPv6 if the machine has both.
 
     asyncio would bind a socket for each family, with two different ports if `port` is 0.

@@ -53,7 +53,9 @@ class Network:
         self._handlers[broker_id] = handler
         self._addresses[broker_id] = (host, port)
 
-    def learn(self, broker_id: int, broker_epoch: int, host: str, port: int) -> None:
+    def set_remote_address(
+        self, broker_id: int, broker_epoch: int, host: str, port: int
+    ) -> None:
         """Set the address of a broker of another process, from the metadata.
 
         Addresses that were given or registered have precedence, and a higher broker epoch
@@ -75,7 +77,7 @@ class Network:
         self._addresses.pop(broker_id, None)
         for channel in self._channels:
             if channel.target == broker_id:
-                self.turns.soon(channel.lose)
+                self.turns.soon(channel.on_peer_disconnect)
 
     def channel(self, source: int, target: int, timeout_ms: int) -> Channel:
         """Return a new channel; a broker always reaches itself through memory."""

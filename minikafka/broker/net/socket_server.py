@@ -19,7 +19,7 @@ from itertools import count
 from typing import Any, Protocol
 
 from minikafka.broker.net.connection import Connection, FrameHandler, OnRefused
-from minikafka.broker.net.descriptors import make_room
+from minikafka.broker.net.descriptors import ensure_spare_descriptors
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.turns import Turns
 from minikafka.system import IS_LINUX
@@ -42,12 +42,14 @@ class FullBacklog:
         self._server = server
         self._pairs: list[tuple[socket.socket, socket.socket]] = []
         with ExitStack() as stack:
-            for each in server.sockets:
-                listener = stack.enter_context(each.dup())
-                self._pairs.append((listener, stack.enter_context(socket.socket(each.family))))
+            for server_socket in server.sockets:
+                listener = stack.enter_context(server_socket.dup())
+                self._pairs.append(
+                    (listener, stack.enter_context(socket.socket(server_socket.family)))
+                )
             self._sockets = stack.pop_all()
-        for each, (listener, filler) in zip(server.sockets, self._pairs, strict=True):
-            server.get_loop().remove_reader(each.fileno())
+        for server_socket, (listener, filler) in zip(server.sockets, self._pairs, strict=True):
+            server.get_loop().remove_reader(server_socket.fileno())
             listener.listen(0)  # the queue is full if it is longer than this
             host, *rest = listener.getsockname()
             if host == "::" and not listener.getsockopt(
@@ -161,7 +163,7 @@ class Server:
         """
         self._server = await listen(self.accept, host, port, accept_now=accept_now)
         self.port = self._server.sockets[0].getsockname()[1]
-        make_room(self._server.sockets[0].fileno())
+        ensure_spare_descriptors(self._server.sockets[0].fileno())
 
     @property
     def is_accepting(self) -> bool:
@@ -172,7 +174,11 @@ class Server:
     def accept(self) -> asyncio.BaseProtocol:
         """Return the protocol for a socket that was accepted."""
         connection = Connection(
-            self.handler, next(self._numbers), self._frame_bytes_max, self._turns, self._lost
+            self.handler,
+            next(self._numbers),
+            self._frame_bytes_max,
+            self._turns,
+            self._on_connection_lost,
         )
         if self._stopped:
             # Accepted just before the listener stopped.
@@ -185,7 +191,7 @@ class Server:
         connection.on_refused = self.on_refused
         if self._drops_connects:
             # DIVERGENCE(unanswered-connects): the connect has succeeded, and nothing else does.
-            self._unanswered = [each for each in self._unanswered if not each.closed]
+            self._unanswered = [waiting for waiting in self._unanswered if not waiting.closed]
             self._unanswered.append(connection)
         if self._held or self._drops_connects:
             connection.hold()
@@ -260,7 +266,7 @@ class Server:
         if backlog is not None:
             backlog.close()
         try:
-            await accept_no_more(server)
+            await stop_accepting(server)
         finally:
             self._close_listener(server)
         for connection in list(self._connections):
@@ -280,9 +286,9 @@ class Server:
         """Stop listening, also in a process that was just forked and still has the socket."""
         with ExitStack() as copies:
             with suppress(OSError):  # no descriptor is left
-                for each in server.sockets:
-                    if each.fileno() >= 0:
-                        copies.callback(_shut_down, each.dup())
+                for listener in server.sockets:
+                    if listener.fileno() >= 0:
+                        copies.callback(_shut_down, listener.dup())
             server.close()
 
     def _abort_all(self) -> None:
@@ -290,9 +296,9 @@ class Server:
             connection.abort()
             if not connection.was_made:
                 # The loop has failed to set it up, and will never report its end.
-                self._lost(connection)
+                self._on_connection_lost(connection)
 
-    def _lost(self, connection: Connection) -> None:
+    def _on_connection_lost(self, connection: Connection) -> None:
         self._connections.pop(connection, None)
         if self.on_gone is not None:
             self.on_gone(connection)
@@ -312,7 +318,7 @@ def _shut_down(listener: socket.socket) -> None:
         listener.shutdown(socket.SHUT_RDWR)
 
 
-async def accept_no_more(server: asyncio.Server) -> None:
+async def stop_accepting(server: asyncio.Server) -> None:
     """Finish the connections that were accepted in this turn, before the listener closes.
 
     Otherwise asyncio loses their sockets and leaves them open.

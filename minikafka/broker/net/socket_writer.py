@@ -31,12 +31,12 @@ class SocketWriter:
     Use `of` to create one.
     """
 
-    __slots__ = ("_fd", "_left", "_transport")
+    __slots__ = ("_fd", "_pending", "_transport")
 
     def __init__(self, transport: asyncio.Transport, fd: int) -> None:
         self._transport = transport
         self._fd = fd
-        self._left: deque[_Buffer] = deque()
+        self._pending: deque[_Buffer] = deque()
 
     @classmethod
     def of(cls, transport: asyncio.Transport) -> SocketWriter | None:
@@ -48,37 +48,37 @@ class SocketWriter:
         return cls(transport, transport.get_extra_info("socket").fileno())
 
     @property
-    def waits(self) -> bool:
-        """True if buffers wait for `go_on`."""
-        return bool(self._left)
+    def has_pending(self) -> bool:
+        """True if buffers wait for `send_pending`."""
+        return bool(self._pending)
 
     def write(self, buffers: Sequence[_Buffer]) -> None:
-        """Send as much as the socket takes; the rest waits for `go_on`."""
-        if not self._left and sum(map(len, buffers)) <= _QUEUED_MAX:
+        """Send as much as the socket takes; the rest waits for `send_pending`."""
+        if not self._pending and sum(map(len, buffers)) <= _QUEUED_MAX:
             # To copy a small response takes less time than to pass its buffers one by one.
             self._transport.write(b"".join(buffers))
             return
-        self._left.extend(buffers)
-        self.go_on()
+        self._pending.extend(buffers)
+        self.send_pending()
 
-    def go_on(self) -> None:
+    def send_pending(self) -> None:
         """Send the waiting buffers until the socket is full; asyncio then pauses writing."""
         transport = self._transport
-        while self._left and not transport.is_closing():
+        while self._pending and not transport.is_closing():
             queued = transport.get_write_buffer_size()
             if queued > _QUEUED_MAX:
                 return
             if queued or not self._send():
-                transport.write(self._take(_PIECE_BYTES))
+                transport.write(self._pop_bytes(_PIECE_BYTES))
 
     def finish(self) -> None:
         """Pass all waiting buffers to the transport, which sends them before it closes."""
-        while self._left:
-            self._transport.write(self._left.popleft())
+        while self._pending:
+            self._transport.write(self._pending.popleft())
 
     def _send(self) -> bool:
         """Pass buffers to the kernel; return False if it did not take all of them."""
-        left = self._left
+        left = self._pending
         count = min(len(left), _BUFFERS_MAX)
         buffers = [left.popleft() for _ in range(count)]
         try:
@@ -94,9 +94,9 @@ class SocketWriter:
             sent -= len(buffer)
         return True
 
-    def _take(self, size: int) -> _Buffer:
+    def _pop_bytes(self, size: int) -> _Buffer:
         """Remove and return up to `size` bytes from the first buffer."""
-        first = memoryview(self._left.popleft())
+        first = memoryview(self._pending.popleft())
         if len(first) > size:
-            self._left.appendleft(first[size:])
+            self._pending.appendleft(first[size:])
         return first[:size]

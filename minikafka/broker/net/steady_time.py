@@ -113,7 +113,7 @@ class SteadyTime:
             heapify(self._heap)
             self._sweep_at = max(SWEEP_MIN, 2 * len(self._heap))
         if self._tick is None or when < self._tick_at:
-            self._arm()
+            self._schedule_tick()
         return timer
 
     def catch_up(self) -> None:
@@ -122,7 +122,7 @@ class SteadyTime:
             self._tick.cancel()
             self._on_tick()
 
-    def _arm(self) -> None:
+    def _schedule_tick(self) -> None:
         """Set the next tick: for the next timer, or earlier."""
         if self._tick is not None:
             self._tick.cancel()
@@ -146,11 +146,11 @@ class SteadyTime:
             due.append(heappop(heap)[2])
         try:
             for timer in due:
-                self._call(timer)
+                self._fire_timer(timer)
         finally:
-            self._arm()
+            self._schedule_tick()
 
-    def _call(self, timer: _SteadyTimer) -> None:
+    def _fire_timer(self, timer: _SteadyTimer) -> None:
         callback = timer.callback
         if callback is None:
             return

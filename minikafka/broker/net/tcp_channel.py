@@ -127,7 +127,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
     def connection_lost(self, exc: Exception | None) -> None:
         if self._transport is not None:
             self._transport = None
-            self.lose()
+            self.on_peer_disconnect()
 
     def get_buffer(self, sizehint: int) -> memoryview:
         return (self._scratch if self._large is None else self._large)[self._filled :]
@@ -135,14 +135,14 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
     def buffer_updated(self, nbytes: int) -> None:
         self._filled += nbytes
         if self._large is None:
-            self._split()
+            self._split_frames()
         elif self._filled == len(self._large):
             frame = self._large
             self._large = None
             self._filled = 0
-            self._came(frame)
+            self._deliver_frame(frame)
 
-    def _split(self) -> None:
+    def _split_frames(self) -> None:
         """Split the read buffer into frames, and move the rest to its start."""
         scratch = self._scratch
         filled = self._filled
@@ -163,13 +163,13 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
                     return
                 break
             # Copy exactly the frame, because the log may keep its memory.
-            self._came(memoryview(bytearray(scratch[start:end])))
+            self._deliver_frame(memoryview(bytearray(scratch[start:end])))
             position = end
         rest = self._filled = filled - position
         if rest and position:
             scratch[:rest] = bytes(scratch[position:filled])
 
-    def _came(self, frame: memoryview) -> None:
+    def _deliver_frame(self, frame: memoryview) -> None:
         self.links.deliver(
             self.target, self.source, self._on_frame, frame, self._incarnation, size=len(frame)
         )
@@ -187,5 +187,5 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         except FrameError as error:
             self.reset(f"malformed response: {error}")
             return
-        if self._take(pending):
+        if self._remove_pending(pending):
             pending.set(response)

@@ -22,7 +22,7 @@ STEPS_MAX = 256
 class Turns:
     """A first-in, first-out queue of steps on an event loop.
 
-    Steps that are added during `entered` need no callback of the event loop.
+    Steps that are added during `run_and_drain` need no callback of the event loop.
 
     Args:
         timers: for `later`; the default is the loop.
@@ -57,7 +57,7 @@ class Turns:
         else:
             self.soon(step)
 
-    def entered(self, step: Callable[..., Any], *args: Any) -> None:
+    def run_and_drain(self, step: Callable[..., Any], *args: Any) -> None:
         """Run `step(*args)` now, then all steps that it added.
 
         For callbacks of the event loop. Within another step, only `step` runs.

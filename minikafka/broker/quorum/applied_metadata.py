@@ -96,7 +96,7 @@ class AppliedMetadata:
     def apply_committed(self) -> None:
         """Apply the committed records that are not delayed, and publish the new image."""
         if self._rest:
-            # `_go_on` applies them after the present change.
+            # `_run_next_step` applies them after the present change.
             self._metadata.changed.wake()
             return
         start = self._metadata.image.offset
@@ -116,21 +116,23 @@ class AppliedMetadata:
         # A topic may have been created again with the same name.
         removed = MetadataDelta(topics_removed=delta.topics_removed)
         if len(delta.partitions_changed) < LARGE_CHANGE or not self._prepare(image, removed):
-            self._take(image, delta, delta)
-            self._snapshots.note(image, size, timestamp_ms)
+            self._install_image(image, delta, delta)
+            self._snapshots.maybe_write_snapshot(image, size, timestamp_ms)
             return
-        parts, rest = _split(delta)
+        parts, rest = _split_delta(delta)
         self._rest.extend(partial(self._prepare, image, part) for part in parts)
-        self._rest.append(partial(self._take, image, delta, rest))
-        self._rest.append(partial(self._snapshots.note, image, size, timestamp_ms))
+        self._rest.append(partial(self._install_image, image, delta, rest))
+        self._rest.append(
+            partial(self._snapshots.maybe_write_snapshot, image, size, timestamp_ms)
+        )
         self._metadata.changed.wake()
-        self._go_on()
+        self._run_next_step()
 
-    def _go_on(self) -> None:
+    def _run_next_step(self) -> None:
         """Take the next step of a large change."""
         self._rest.popleft()()
         if self._rest:
-            self._timer = self._later(0, self._go_on)
+            self._timer = self._later(0, self._run_next_step)
         else:
             self._timer = None
             self.apply_committed()
@@ -161,14 +163,16 @@ class AppliedMetadata:
         )
         self._snapshots.reset()
         delta = delta_between(self._metadata.image, image)
-        self._take(image, delta, delta)
+        self._install_image(image, delta, delta)
 
-    def _take(self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta) -> None:
+    def _install_image(
+        self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta
+    ) -> None:
         self._metadata.image = image
         self._publish(image, delta, rest)
 
 
-def _split(delta: MetadataDelta) -> tuple[list[MetadataDelta], MetadataDelta]:
+def _split_delta(delta: MetadataDelta) -> tuple[list[MetadataDelta], MetadataDelta]:
     """Return parts of the changes of partitions, and the last part with all other changes."""
     changed = delta.partitions_changed
     *parts, last = (
@@ -209,7 +213,7 @@ class SnapshotKeeper:
         self._bytes = 0
         self._since_ms = clock.monotonic_ms()
 
-    def note(self, image: MetadataImage, size: int, timestamp_ms: int) -> None:
+    def maybe_write_snapshot(self, image: MetadataImage, size: int, timestamp_ms: int) -> None:
         """Write a snapshot and clean up, if a limit of size or time is reached.
 
         Args:

@@ -102,9 +102,9 @@ class QuorumDriver:
             METADATA_PARTITION, CLUSTER_METADATA_TOPIC_ID, self._log, internal=True
         )
         self._applied = AppliedMetadata(services, machine, prepare, publish, on_snapshot)
-        self._sender = QuorumSender(services, machine, self.carry)
-        self._fetcher = QuorumFetcher(services, machine, broker_epoch, self.carry)
-        self._carry_soon = False
+        self._sender = QuorumSender(services, machine, self.execute_effects)
+        self._fetcher = QuorumFetcher(services, machine, broker_epoch, self.execute_effects)
+        self._effects_scheduled = False
         self._timer: Timer | None = None
         self._timer_ms = 0
         self.ticked_ms = 0
@@ -114,17 +114,19 @@ class QuorumDriver:
         """Start the node; a sole voter is the leader when this method returns."""
         services = self._services
         self._applied.start()
-        self.carry(self.machine.start(services.clock.steady_ms(), services.clock.wall_ms()))
-        self._fetcher.seek()
+        self.execute_effects(
+            self.machine.start(services.clock.steady_ms(), services.clock.wall_ms())
+        )
+        self._fetcher.follow_or_find_leader()
 
     def campaign(self) -> None:
         """Start an election now, if this broker is a voter without a leader."""
         clock = self._services.clock
-        self.carry(self.machine.campaign(clock.steady_ms(), clock.wall_ms()))
+        self.execute_effects(self.machine.campaign(clock.steady_ms(), clock.wall_ms()))
 
     async def resign(self) -> None:
         """Resign if this broker leads; wait until the other voters respond or time is up."""
-        self.carry(self.machine.resign(self._services.clock.steady_ms()))
+        self.execute_effects(self.machine.resign(self._services.clock.steady_ms()))
         services = self._services
         deadline_ms = (
             services.clock.monotonic_ms() + services.config.controller_quorum_request_timeout_ms
@@ -150,20 +152,20 @@ class QuorumDriver:
     def vote(self, request: VoteRequest) -> VoteAnswer:
         """Handle a Vote request."""
         answer = self.machine.on_vote_request(request, self._services.clock.steady_ms())
-        self.carry(self.machine.take_effects())
+        self.execute_effects(self.machine.take_effects())
         return answer
 
     def on_leader(self, leader_id: BrokerId, epoch: int) -> None:
         """Handle a message that names the leader of an epoch."""
         now_ms = self._services.clock.steady_ms()
-        self.carry(self.machine.on_leader(leader_id, epoch, now_ms))
+        self.execute_effects(self.machine.on_leader(leader_id, epoch, now_ms))
 
     def on_end_epoch(
         self, leader_id: BrokerId, epoch: int, preferred: Sequence[BrokerId]
     ) -> None:
         """Handle the resignation of a leader."""
         now_ms = self._services.clock.steady_ms()
-        self.carry(self.machine.on_end_epoch(leader_id, epoch, preferred, now_ms))
+        self.execute_effects(self.machine.on_end_epoch(leader_id, epoch, preferred, now_ms))
 
     # --- decisions ---
 
@@ -182,29 +184,29 @@ class QuorumDriver:
         machine = self.machine
         services = self._services
         is_late = services.config.metadata_apply_delay_ms > 0
-        end, decision = self._carry_out(decide)
+        end, decision = self._execute_decision(decide)
         epoch = machine.epoch
 
-        def valid() -> bool:
+        def can_respond() -> bool:
             return services.metadata.image.offset >= end or (
                 self._log.high_watermark >= end
                 and (is_late or (not decision.records and self._applied.busy))
             )
 
-        if valid():
+        if can_respond():
             return decision.result
 
-        def deposed() -> bool:
+        def is_deposed() -> bool:
             return machine.epoch != epoch or not machine.is_leader
 
         applied = await wait_for(
             services.purgatory.wait(
-                lambda: valid() or deposed(),
+                lambda: can_respond() or is_deposed(),
                 [services.metadata.changed, self._services.metadata.controller_changed],
                 services.clock.monotonic_ms() + services.config.request_timeout_ms,
             )
         )
-        if deposed():
+        if is_deposed():
             raise KafkaError(
                 ErrorCode.NOT_CONTROLLER, "deposed before the decision was applied"
             )
@@ -244,7 +246,7 @@ class QuorumDriver:
         offset = machine.change_voters(voters, clock.steady_ms(), clock.wall_ms())
         controller.replay((), self._log.log_end_offset, epoch)
         self.partition.log_end_moved.wake()
-        self.carry(machine.take_effects())
+        self.execute_effects(machine.take_effects())
         if not until_committed:
             return
         await wait_for(
@@ -259,7 +261,7 @@ class QuorumDriver:
                 ErrorCode.REQUEST_TIMED_OUT, "The new voters have not committed it in time."
             )
 
-    def _carry_out(
+    def _execute_decision(
         self, decide: Callable[[Controller, int], Decision[T]]
     ) -> tuple[Offset, Decision[T]]:
         controller = self.controller
@@ -268,7 +270,7 @@ class QuorumDriver:
         decision = decide(controller, self._services.clock.steady_ms())
         if decision.records:
             self._append(controller, decision.records)
-        self._arm()
+        self._schedule_timer()
         return controller.image.offset, decision
 
     def _append(self, controller: Controller, records: tuple[MetadataRecord, ...]) -> None:
@@ -278,44 +280,44 @@ class QuorumDriver:
         self.machine.append(payloads, clock.steady_ms(), clock.wall_ms())
         controller.replay(records, self._log.log_end_offset, self.machine.epoch)
         self.partition.log_end_moved.wake()
-        self.carry(self.machine.take_effects())
+        self.execute_effects(self.machine.take_effects())
 
     # --- effects of the machine ---
 
-    def carry(self, effects: list[Effect]) -> None:
+    def execute_effects(self, effects: list[Effect]) -> None:
         """Carry out effects in order, then set the timer again."""
         if self._closed:
             return
         for effect in effects:
             if isinstance(effect, LeaderElected):
-                self._lead()
+                self._become_leader()
             elif isinstance(effect, LeaderFound):
-                self._follow(effect)
+                self._become_follower(effect)
             elif isinstance(effect, LeaderLost):
-                self._lose()
+                self._on_leader_lost()
             elif isinstance(effect, HighWatermarkAdvanced):
                 self._on_committed()
             elif isinstance(effect, SnapshotInstalled):
                 self._applied.load(effect.snapshot)
             else:
                 self._sender.send(effect)
-        self._arm()
+        self._schedule_timer()
 
     def on_progress(self) -> None:
         """Apply newly committed records after the fetch that committed them, in the same turn."""
-        if not self._carry_soon:
-            self._carry_soon = True
-            self._services.turns.soon(self._carry_rest)
+        if not self._effects_scheduled:
+            self._effects_scheduled = True
+            self._services.turns.soon(self._execute_pending_effects)
 
-    def _carry_rest(self) -> None:
-        self._carry_soon = False
-        self.carry(self.machine.take_effects())
+    def _execute_pending_effects(self) -> None:
+        self._effects_scheduled = False
+        self.execute_effects(self.machine.take_effects())
 
     def _on_committed(self) -> None:
         self._applied.on_committed()
         self.partition.high_watermark_moved.wake()
 
-    def _lead(self) -> None:
+    def _become_leader(self) -> None:
         """Become the controller: replay the whole log, then accept decisions."""
         services = self._services
         machine = self.machine
@@ -337,36 +339,36 @@ class QuorumDriver:
         self._on_led(self.partition)
         if bootstrap.records:
             self._append(controller, bootstrap.records)
-        self._tell_role()
+        self._notify_role_change()
 
-    def _follow(self, found: LeaderFound) -> None:
+    def _become_follower(self, effect: LeaderFound) -> None:
         self.controller = None
         self.partition.leader = None
         self.partition.follower = PartitionFollower(
-            self._log, leader_id=found.leader_id, leader_epoch=found.epoch
+            self._log, leader_id=effect.leader_id, leader_epoch=effect.epoch
         )
-        self._fetcher.seek()
-        self._tell_role()
+        self._fetcher.follow_or_find_leader()
+        self._notify_role_change()
 
-    def _lose(self) -> None:
+    def _on_leader_lost(self) -> None:
         self.controller = None
         self.partition.leader = self.partition.follower = None
         self._fetcher.stop()
-        self._tell_role()
-        self._fetcher.seek()
+        self._notify_role_change()
+        self._fetcher.follow_or_find_leader()
 
-    def _tell_role(self) -> None:
+    def _notify_role_change(self) -> None:
         self.partition.wake_all()
         self._services.metadata.controller_changed.wake()
 
     # --- time ---
 
-    def _arm(self) -> None:
+    def _schedule_timer(self) -> None:
         """Set the timer for the next deadline; a timer that goes off too early is set again."""
         deadlines = [self.machine.next_deadline_ms]
         if self.controller is not None:
             deadlines.append(self.controller.next_deadline_ms())
-        due_ms = min((each for each in deadlines if each is not None), default=None)
+        due_ms = min((deadline for deadline in deadlines if deadline is not None), default=None)
         if due_ms is None or self._closed:
             return
         if self._timer is not None:
@@ -381,12 +383,12 @@ class QuorumDriver:
         self._timer = None
         clock = self._services.clock
         self.ticked_ms = clock.steady_ms()
-        self.carry(self.machine.tick(clock.steady_ms(), clock.wall_ms()))
+        self.execute_effects(self.machine.tick(clock.steady_ms(), clock.wall_ms()))
         controller = self.controller
         if controller is not None:
             due_ms = controller.next_deadline_ms()
             if due_ms is not None and due_ms <= clock.steady_ms():
-                self._carry_out(lambda each, now_ms: each.tick(now_ms))
+                self._execute_decision(lambda active, now_ms: active.tick(now_ms))
 
 
 def open_quorum_machine(

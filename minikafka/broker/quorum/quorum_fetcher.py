@@ -17,7 +17,7 @@ from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.quorum.quorum_messages import (
     FETCH_SNAPSHOT_VERSION,
     fetch_snapshot_request,
-    snapshot_piece,
+    parse_snapshot_chunk,
 )
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.services import BrokerServices
@@ -49,7 +49,7 @@ class QuorumFetcher:
     Args:
         machine: this broker's node of the quorum. It receives the fetched data.
         broker_epoch: returns the epoch of this broker's registration.
-        carry: carries out the effects that the machine returns.
+        execute_effects: carries out the effects that the machine returns.
     """
 
     def __init__(
@@ -57,12 +57,12 @@ class QuorumFetcher:
         services: BrokerServices,
         machine: QuorumMachine,
         broker_epoch: Callable[[], int],
-        carry: Callable[[list[Effect]], None],
+        execute_effects: Callable[[list[Effect]], None],
     ) -> None:
         self._services = services
         self._machine = machine
         self._broker_epoch = broker_epoch
-        self._carry = carry
+        self._execute_effects = execute_effects
         config = services.config
         self._piece_bytes = (
             config.internal_metadata_max_fetch_size_in_bytes
@@ -73,11 +73,11 @@ class QuorumFetcher:
         )
         # Counts changes of the target: a response to an earlier target is ignored (R17).
         self._number = 0
-        self._asked: tuple[BrokerId, int] | None = None
+        self._target: tuple[BrokerId, int] | None = None
         self._pause: Timer | None = None
         self._probed = -1
 
-    def seek(self) -> None:
+    def follow_or_find_leader(self) -> None:
         """Fetch from the leader; an observer without a leader asks one voter after another."""
         machine = self._machine
         if machine.role is Role.FOLLOWER:
@@ -92,7 +92,7 @@ class QuorumFetcher:
     def stop(self) -> None:
         """Stop fetching, and ignore the response to a fetch in flight."""
         self._number += 1
-        self._asked = None
+        self._target = None
         if self._pause is not None:
             self._pause.cancel()
             self._pause = None
@@ -101,18 +101,18 @@ class QuorumFetcher:
 
     def _follow(self, target: BrokerId, epoch: int) -> None:
         """Fetch from `target` in quorum `epoch`, unless such a fetch is in flight."""
-        if self._asked != (target, epoch):
+        if self._target != (target, epoch):
             self.stop()
-            self._asked = (target, epoch)
+            self._target = (target, epoch)
             self._fetch()
 
     def _fetch(self) -> None:
-        assert self._asked is not None
-        target, epoch = self._asked
+        assert self._target is not None
+        target, epoch = self._target
         services = self._services
         machine = self._machine
         log = self._machine.log
-        wanted = FetchPartition(
+        partition = FetchPartition(
             0,
             epoch,
             log.log_end_offset,
@@ -128,18 +128,18 @@ class QuorumFetcher:
             max_wait_ms=self._wait_ms,
             min_bytes=1,
             max_bytes=self._piece_bytes,
-            topics=[FetchTopic(CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, [wanted])],
+            topics=[FetchTopic(CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, [partition])],
             cluster_id=services.cluster_id,
         )
         number = self._number
         answer = self._channel(target).request(ApiKey.FETCH, FETCH_VERSION, request)
         answer.on_done(lambda done: self._on_fetched(number, done))
 
-    def _fetch_piece(self, snapshot: SnapshotId, data: bytearray) -> None:
+    def _fetch_snapshot_chunk(self, snapshot: SnapshotId, data: bytearray) -> None:
         """Fetch the piece of a snapshot that follows `data`."""
-        assert self._asked is not None
+        assert self._target is not None
         machine = self._machine
-        target, epoch = self._asked
+        target, epoch = self._target
         request = fetch_snapshot_request(
             self._services.cluster_id,
             (machine.node_id, machine.directory_id),
@@ -152,7 +152,7 @@ class QuorumFetcher:
         answer = self._channel(target).request(
             ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT_VERSION, request
         )
-        answer.on_done(lambda done: self._on_piece(number, snapshot, data, done))
+        answer.on_done(lambda done: self._on_snapshot_chunk(number, snapshot, data, done))
 
     def _channel(self, target: BrokerId) -> Channel:
         timeout_ms = self._services.config.controller_quorum_request_timeout_ms
@@ -162,64 +162,64 @@ class QuorumFetcher:
         """Look for the leader again after controller.quorum.retry.backoff.ms."""
         backoff_ms = self._services.config.controller_quorum_retry_backoff_ms
         self.stop()
-        self._pause = self._services.turns.later(backoff_ms / 1000, self._after_pause)
+        self._pause = self._services.turns.later(backoff_ms / 1000, self._on_backoff_elapsed)
 
-    def _after_pause(self) -> None:
+    def _on_backoff_elapsed(self) -> None:
         self._pause = None
-        self.seek()
+        self.follow_or_find_leader()
 
     # --- responses ---
 
     def _on_fetched(self, number: int, done: Deferred[Any]) -> None:
-        if number != self._number or self._asked is None:
+        if number != self._number or self._target is None:
             return
         try:
-            found = done.result().topics[0].partitions[0]
+            fetched = done.result().topics[0].partitions[0]
         except (ChannelClosed, KafkaError, IndexError) as error:
             logger.debug("broker %d: quorum fetch: %s", self._services.node_id, error)
             self._machine.on_leader_unavailable(self._services.clock.steady_ms())
             self._retry()
-            self._carry([])
+            self._execute_effects([])
             return
         machine = self._machine
         now_ms = self._services.clock.steady_ms()
-        if found.error_code:
-            self._on_refused(found, now_ms)
+        if fetched.error_code:
+            self._on_fetch_error(fetched, now_ms)
             return
-        asked, epoch = self._asked
+        target, epoch = self._target
         if machine.role is not Role.FOLLOWER:
-            self._carry(machine.on_leader(asked, epoch, now_ms))
-        if found.snapshot_id is not None:
-            self._note_leader(epoch)
-            self._fetch_piece(SnapshotId(*found.snapshot_id), bytearray())
+            self._execute_effects(machine.on_leader(target, epoch, now_ms))
+        if fetched.snapshot_id is not None:
+            self._reset_fetch_timeout(epoch)
+            self._fetch_snapshot_chunk(SnapshotId(*fetched.snapshot_id), bytearray())
             return
         try:
-            batches = received_batches(found)
+            batches = received_batches(fetched)
         except KafkaError:
             self._retry()
             return
         effects = machine.on_fetch_response(
             epoch=epoch,
-            high_watermark=found.high_watermark,
+            high_watermark=fetched.high_watermark,
             batches=batches,
-            diverging=found.diverging_epoch,
+            diverging=fetched.diverging_epoch,
             now_ms=now_ms,
         )
-        self._carry(effects)
+        self._execute_effects(effects)
         if machine.role is Role.FOLLOWER:
             self._fetch()
 
-    def _on_refused(self, found: FetchPartitionResponse, now_ms: int) -> None:
+    def _on_fetch_error(self, fetched: FetchPartitionResponse, now_ms: int) -> None:
         """Follow the leader that the response names, or look for the leader later (KIP-595)."""
         effects = []
-        if found.current_leader is not None:
-            effects = self._machine.on_leader(*found.current_leader, now_ms)
+        if fetched.current_leader is not None:
+            effects = self._machine.on_leader(*fetched.current_leader, now_ms)
         if not any(isinstance(effect, LeaderFound) for effect in effects):
             self._machine.on_leader_unavailable(now_ms)
             self._retry()
-        self._carry(effects)
+        self._execute_effects(effects)
 
-    def _note_leader(self, epoch: int) -> None:
+    def _reset_fetch_timeout(self, epoch: int) -> None:
         """Restart the machine's fetch timeout: the leader responded, though without records."""
         effects = self._machine.on_fetch_response(
             epoch=epoch,
@@ -228,29 +228,29 @@ class QuorumFetcher:
             diverging=None,
             now_ms=self._services.clock.steady_ms(),
         )
-        self._carry(effects)
+        self._execute_effects(effects)
 
-    def _on_piece(
+    def _on_snapshot_chunk(
         self, number: int, snapshot: SnapshotId, data: bytearray, done: Deferred[Any]
     ) -> None:
-        if number != self._number or self._asked is None:
+        if number != self._number or self._target is None:
             return
         try:
-            piece = snapshot_piece(done.result())
+            piece = parse_snapshot_chunk(done.result())
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d: quorum snapshot: %s", self._services.node_id, error)
             self._retry()
             return
-        self._note_leader(self._asked[1])
+        self._reset_fetch_timeout(self._target[1])
         data += piece.unaligned_records or b""
         if number != self._number:
             return
         if len(data) < piece.size and piece.unaligned_records:
-            self._fetch_piece(snapshot, data)
+            self._fetch_snapshot_chunk(snapshot, data)
         else:
-            self._install(snapshot, bytes(data))
+            self._install_snapshot(snapshot, bytes(data))
 
-    def _install(self, snapshot: SnapshotId, data: bytes) -> None:
+    def _install_snapshot(self, snapshot: SnapshotId, data: bytes) -> None:
         machine = self._machine
         try:
             machine.on_snapshot(snapshot, data)
@@ -258,6 +258,6 @@ class QuorumFetcher:
             logger.info("broker %d: snapshot: %s", self._services.node_id, error)
             self._retry()
             return
-        self._carry(machine.take_effects())
+        self._execute_effects(machine.take_effects())
         if machine.role is Role.FOLLOWER:
             self._fetch()

@@ -42,7 +42,7 @@ _PARTITION = 0
 
 def vote_request(cluster_id: str, voter: Voter, request: VoteRequest) -> Any:
     """Return the Vote request for one voter."""
-    asked = {
+    partition = {
         "partition_index": _PARTITION,
         "replica_epoch": request.epoch,
         "replica_id": request.candidate_id,
@@ -53,11 +53,15 @@ def vote_request(cluster_id: str, voter: Voter, request: VoteRequest) -> Any:
         "last_offset": request.log_end.offset,
         "pre_vote": request.pre_vote,
     }
-    shape = {"cluster_id": cluster_id, "voter_id": voter.voter_id, "topics": _topics(asked)}
+    shape = {
+        "cluster_id": cluster_id,
+        "voter_id": voter.voter_id,
+        "topics": _wrap_in_metadata_topic(partition),
+    }
     return build_request(ApiKey.VOTE, VOTE_VERSION, shape)
 
 
-def vote_asked(partition: wire.VoteRequest.PartitionData) -> VoteRequest:
+def parse_vote_request(partition: wire.VoteRequest.PartitionData) -> VoteRequest:
     """Return the content of a Vote request of any version."""
     epoch = partition.last_offset_epoch if partition.last_offset else -1
     return VoteRequest(
@@ -69,19 +73,19 @@ def vote_asked(partition: wire.VoteRequest.PartitionData) -> VoteRequest:
     )
 
 
-def vote_answer(response: Any) -> VoteAnswer:
+def parse_vote_response(response: Any) -> VoteAnswer:
     """Return the content of a Vote response; raise KafkaError if the whole request failed.
 
     A response with FENCED_LEADER_EPOCH has content, too: a node that was removed from the
     voters learns of new leaders in no other way.
     """
-    partition = _accepted(response)
+    partition = _partition_or_raise(response)
     return VoteAnswer(partition.leader_epoch, partition.leader_id, bool(partition.vote_granted))
 
 
 def begin_epoch_request(cluster_id: str, voter: Voter, leader: BrokerId, epoch: int) -> Any:
     """Return the BeginQuorumEpoch request for one voter."""
-    asked = {
+    partition = {
         "partition_index": _PARTITION,
         "voter_directory_id": voter.directory_id,
         "leader_id": leader,
@@ -90,7 +94,7 @@ def begin_epoch_request(cluster_id: str, voter: Voter, leader: BrokerId, epoch: 
     shape = {
         "cluster_id": cluster_id,
         "voter_id": voter.voter_id,
-        "topics": _topics(asked),
+        "topics": _wrap_in_metadata_topic(partition),
         "leader_endpoints": [],
     }
     return build_request(ApiKey.BEGIN_QUORUM_EPOCH, BEGIN_EPOCH_VERSION, shape)
@@ -100,7 +104,7 @@ def end_epoch_request(
     cluster_id: str, leader: BrokerId, epoch: int, preferred: Sequence[Voter]
 ) -> Any:
     """Return the EndQuorumEpoch request, which is the same for every voter."""
-    asked = {
+    partition = {
         "partition_index": _PARTITION,
         "leader_id": leader,
         "leader_epoch": epoch,
@@ -109,7 +113,11 @@ def end_epoch_request(
             for voter in preferred
         ],
     }
-    shape = {"cluster_id": cluster_id, "topics": _topics(asked), "leader_endpoints": []}
+    shape = {
+        "cluster_id": cluster_id,
+        "topics": _wrap_in_metadata_topic(partition),
+        "leader_endpoints": [],
+    }
     return build_request(ApiKey.END_QUORUM_EPOCH, END_EPOCH_VERSION, shape)
 
 
@@ -122,7 +130,7 @@ def fetch_snapshot_request(
     max_bytes: int,
 ) -> Any:
     """Return the FetchSnapshot request for the piece that starts at `position`."""
-    asked = {
+    partition = {
         "partition": _PARTITION,
         "current_leader_epoch": epoch,
         "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
@@ -133,24 +141,24 @@ def fetch_snapshot_request(
         "cluster_id": cluster_id,
         "replica_id": replica[0],
         "max_bytes": max_bytes,
-        "topics": [{"name": CLUSTER_METADATA_TOPIC, "partitions": [asked]}],
+        "topics": [{"name": CLUSTER_METADATA_TOPIC, "partitions": [partition]}],
     }
     return build_request(ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT_VERSION, shape)
 
 
-def snapshot_piece(response: Any) -> Any:
+def parse_snapshot_chunk(response: Any) -> Any:
     """Return the partition of a FetchSnapshot response; raise KafkaError if the request failed."""
-    _raise_error(response)
+    _raise_if_error(response)
     if len(response.topics) != 1 or len(response.topics[0].partitions) != 1:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "the quorum has one partition")
     partition = response.topics[0].partitions[0]
-    _raise_error(partition)
+    _raise_if_error(partition)
     return partition
 
 
 def leader_in_response(response: Any) -> tuple[BrokerId, int]:
     """Return the leader and epoch in a response to BeginQuorumEpoch or EndQuorumEpoch."""
-    partition = _accepted(response)
+    partition = _partition_or_raise(response)
     return partition.leader_id, partition.leader_epoch
 
 
@@ -169,18 +177,18 @@ def only_partition(message: Any) -> Any:
     return partition
 
 
-def _accepted(response: Any) -> Any:
+def _partition_or_raise(response: Any) -> Any:
     """Return the partition in a response; raise the KafkaError in it, except FENCED_LEADER_EPOCH."""
-    _raise_error(response)
+    _raise_if_error(response)
     partition = only_partition(response)
     if partition.error_code.value != ErrorCode.FENCED_LEADER_EPOCH:
-        _raise_error(partition)
+        _raise_if_error(partition)
     return partition
 
 
-def _raise_error(answered: Any) -> None:
-    if answered.error_code.value:
-        raise KafkaError(ErrorCode(int(answered.error_code.value)))
+def _raise_if_error(response: Any) -> None:
+    if response.error_code.value:
+        raise KafkaError(ErrorCode(int(response.error_code.value)))
 
 
 def check_cluster(request: _ClusterRequest, cluster_id: str) -> None:
@@ -191,7 +199,7 @@ def check_cluster(request: _ClusterRequest, cluster_id: str) -> None:
         )
 
 
-def is_meant_for(
+def is_addressed_to_voter(
     request: wire.VoteRequest | wire.BeginQuorumEpochRequest,
     partition: wire.VoteRequest.PartitionData | wire.BeginQuorumEpochRequest.PartitionData,
     machine: EpochKeeper,
@@ -214,8 +222,8 @@ def quorum_response(
         "leader_epoch": epoch,
         **more,
     }
-    return {"error_code": ErrorCode.NONE, "topics": _topics(partition)}
+    return {"error_code": ErrorCode.NONE, "topics": _wrap_in_metadata_topic(partition)}
 
 
-def _topics(partition: Shape) -> list[Shape]:
+def _wrap_in_metadata_topic(partition: Shape) -> list[Shape]:
     return [{"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [partition]}]

@@ -26,7 +26,7 @@ class QuorumSender:
     """Sends the messages that the machine requests.
 
     Args:
-        carry: called with the effects of each response.
+        execute_effects: called with the effects of each response.
 
     Attributes:
         answered: wakes when a BeginQuorumEpoch or EndQuorumEpoch has its response or has
@@ -37,11 +37,11 @@ class QuorumSender:
         self,
         services: BrokerServices,
         machine: QuorumMachine,
-        carry: Callable[[list[Effect]], None],
+        execute_effects: Callable[[list[Effect]], None],
     ) -> None:
         self._services = services
         self._machine = machine
-        self._carry = carry
+        self._execute_effects = execute_effects
         self._under_way = 0
         self.answered = Condition(self)
 
@@ -55,19 +55,21 @@ class QuorumSender:
             answer = self._channel(effect.target).request(
                 ApiKey.VOTE, messages.VOTE_VERSION, request
             )
-            answer.on_done(lambda done: self._on_vote(effect, done))
+            answer.on_done(lambda done: self._on_vote_response(effect, done))
             return
         if isinstance(effect, SendBeginEpoch):
             request = messages.begin_epoch_request(cluster_id, voter, own_id, effect.epoch)
             key = ApiKey.BEGIN_QUORUM_EPOCH
             version = messages.BEGIN_EPOCH_VERSION
         else:
-            preferred = [self._voter(each) for each in effect.preferred]
+            preferred = [self._voter(voter_id) for voter_id in effect.preferred]
             request = messages.end_epoch_request(cluster_id, own_id, effect.epoch, preferred)
             key = ApiKey.END_QUORUM_EPOCH
             version = messages.END_EPOCH_VERSION
         self._under_way += 1
-        self._channel(effect.target).request(key, version, request).on_done(self._on_told)
+        self._channel(effect.target).request(key, version, request).on_done(
+            self._on_epoch_response
+        )
 
     @property
     def idle(self) -> bool:
@@ -81,23 +83,23 @@ class QuorumSender:
         timeout_ms = self._services.config.controller_quorum_request_timeout_ms
         return self._services.channels.to(target, "quorum", timeout_ms)
 
-    def _on_vote(self, effect: SendVote, done: Deferred[Any]) -> None:
+    def _on_vote_response(self, effect: SendVote, done: Deferred[Any]) -> None:
         machine = self._machine
         clock = self._services.clock
         try:
-            answer = messages.vote_answer(done.result())
+            answer = messages.parse_vote_response(done.result())
         except (ChannelClosed, KafkaError):
             machine.on_vote_unanswered(effect.target, effect.request, clock.steady_ms())
-            self._carry([])
+            self._execute_effects([])
             return
-        self._carry(
+        self._execute_effects(
             machine.on_vote_answer(
                 effect.target, effect.request, answer, clock.steady_ms(), clock.wall_ms()
             )
         )
 
-    def _on_told(self, done: Deferred[Any]) -> None:
-        """Give a later epoch to the machine, which repeats lost messages by itself."""
+    def _on_epoch_response(self, done: Deferred[Any]) -> None:
+        """Pass the leader and epoch of a response to the machine, which handles retries."""
         self._under_way -= 1
         self.answered.wake()
         try:
@@ -106,4 +108,4 @@ class QuorumSender:
             leader_id = -1
             epoch = -1
         now_ms = self._services.clock.steady_ms()
-        self._carry(self._machine.on_leader(leader_id, epoch, now_ms))
+        self._execute_effects(self._machine.on_leader(leader_id, epoch, now_ms))

@@ -20,4 +20,4 @@ def expire_tokens(quorum: QuorumDriver, services: BrokerServices) -> None:
             )
 
     interval_ms = services.config.get_int("delegation.token.expiry.check.interval.ms")
-    services.work.every("delegation tokens", interval_ms, sweep)
+    services.work.run_periodically("delegation tokens", interval_ms, sweep)

@@ -68,7 +68,7 @@ class BestCopies:
             elected = [partition for partition in doubtful if self._is_elected(partition)]
             for first in range(0, len(elected), _PARTITIONS_AT_ONCE):
                 await self._try_to_lead(elected[first : first + _PARTITIONS_AT_ONCE])
-            if not self._is_patient:
+            if not self._is_in_grace_period:
                 self._report_waiting(doubtful)
             await self._wait_for_metadata(offset)
 
@@ -77,7 +77,7 @@ class BestCopies:
         await self._services.metadata.wait(lambda image: image.offset > offset, deadline_ms)
 
     @property
-    def _is_patient(self) -> bool:
+    def _is_in_grace_period(self) -> bool:
         return self._services.clock.steady_ms() < self._patient_until_ms
 
     def _is_elected(self, partition: Partition) -> bool:
@@ -94,7 +94,9 @@ class BestCopies:
             silent = [broker_id for broker_id in others if broker_id not in copies]
             allows_loss = partition.log.config.unclean_leader_election_enable
             # A silent replica may have the only copy of committed records.
-            if silent and (self._is_patient or (partition.is_last_resort and not allows_loss)):
+            if silent and (
+                self._is_in_grace_period or (partition.is_last_resort and not allows_loss)
+            ):
                 self._awaited[partition] = silent
             elif await self._copy_best(partition, copies) and self._is_elected(partition):
                 self._replicas.trust(partition)
@@ -111,9 +113,11 @@ class BestCopies:
             copies[partition] = {}
             for broker_id in other_replicas(self._services, partition):
                 hosted.setdefault(broker_id, []).append(partition)
-        for broker_id, asked in hosted.items():
+        for broker_id, broker_partitions in hosted.items():
             try:
-                responses = await fetch_copies(self._services, asked, broker_id, 0, END_EPOCH)
+                responses = await fetch_copies(
+                    self._services, broker_partitions, broker_id, 0, END_EPOCH
+                )
             except (ChannelClosed, KafkaError):
                 continue
             for partition, response in responses.items():

@@ -79,7 +79,7 @@ async def fetch_copies(
     if broker is None or broker.fenced:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE)
     topics: dict[TopicId, FetchTopic] = {}
-    asked: dict[tuple[TopicId, int], Partition] = {}
+    partitions_by_id: dict[tuple[TopicId, int], Partition] = {}
     for partition in partitions:
         name, index = partition.topic_partition
         topic = topics.setdefault(partition.topic_id, FetchTopic(name, partition.topic_id, []))
@@ -88,12 +88,12 @@ async def fetch_copies(
                 index, COPY_EPOCH, offset, last_epoch, max_bytes=config.replica_fetch_max_bytes
             )
         )
-        asked[partition.topic_id, index] = partition
+        partitions_by_id[partition.topic_id, index] = partition
     request = FetchRequest(replica_id=services.node_id, topics=list(topics.values()))
     channel = services.channels.to(broker_id, "repair", config.broker_session_timeout_ms)
     response = await wait_for(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
     return {
-        asked[topic.topic_id, fetched.index]: fetched
+        partitions_by_id[topic.topic_id, fetched.index]: fetched
         for topic in response.topics
         for fetched in topic.partitions
     }

@@ -111,7 +111,7 @@ class IsrChanges:
         if self._retry is not None:
             self._retry.cancel()
 
-    def consider(self, partition: Partition) -> None:
+    def maybe_request_change(self, partition: Partition) -> None:
         """Request another ISR, if the leader needs one."""
         leader = partition.leader
         if leader is None or self._broker_epoch() < 0:
@@ -139,13 +139,13 @@ class IsrChanges:
             return
         self._is_in_flight = True
         try:
-            response = self._send(ApiKey.ALTER_PARTITION, VERSION, self._request(batch))
+            response = self._send(ApiKey.ALTER_PARTITION, VERSION, self._build_request(batch))
         except KafkaError as error:
             response = Deferred()
             response.fail(error)
         response.on_done(lambda done: self._on_response(batch, done))
 
-    def _request(self, batch: list[_Change]) -> object:
+    def _build_request(self, batch: list[_Change]) -> object:
         partitions = (
             (change.partition.topic_id, self._partition_fields(change)) for change in batch
         )
@@ -192,9 +192,9 @@ class IsrChanges:
         # The controller may have granted the change, so it has to stay pending.
         self._unsent[change.partition] = change
         if self._retry is None and not self._closed:
-            self._retry = self._call_later(RETRY_MS / 1000, self._after_pause)
+            self._retry = self._call_later(RETRY_MS / 1000, self._on_backoff_elapsed)
 
-    def _after_pause(self) -> None:
+    def _on_backoff_elapsed(self) -> None:
         self._retry = None
         self._send_next()
 

@@ -104,7 +104,7 @@ class LogCleaner:
         if delta.partitions_changed or delta.configs_changed:
             self._running = any(replica.log.config.compacted for replica in self._replicas)
             if self._running:
-                self._work.keep_going("log cleaner", self._run())
+                self._work.run_until_stopped("log cleaner", self._run())
 
     async def _run(self) -> None:
         while True:

@@ -70,13 +70,13 @@ class LogRepair:
         if partition.log.unverified_below and partition not in self._unverified:
             self._unverified[partition] = None
             if len(self._unverified) == 1:
-                self._start("log verification", self._verify_all)
+                self._start_task("log verification", self._verify_all)
         if partition.log.holes and partition not in self._healing:
             self._healing[partition] = None
-            self._start("log repair", partial(self._fill_holes, partition))
+            self._start_task("log repair", partial(self._fill_holes, partition))
         if partition.is_doubtful and not self._is_comparing:
             self._is_comparing = True
-            self._start("comparison of replicas", self._choose_best_copies)
+            self._start_task("comparison of replicas", self._choose_best_copies)
 
     def on_damage(self, damage: DamagedRecords) -> None:
         """Repair the file in which a reader has found damage, after the reader has finished."""
@@ -86,9 +86,11 @@ class LogRepair:
             if segment.name == damage.name and segment not in self._suspects:
                 assert partition is not None
                 self._suspects[segment] = None
-                self._start("log repair", partial(self._repair_segment, partition, segment))
+                self._start_task(
+                    "log repair", partial(self._repair_segment, partition, segment)
+                )
 
-    def _start(self, what: str, work: Callable[[], Awaitable[None]]) -> None:
+    def _start_task(self, what: str, work: Callable[[], Awaitable[None]]) -> None:
         async def run_until_disk_fails() -> None:
             try:
                 await work()
@@ -97,7 +99,7 @@ class LogRepair:
                     raise
                 logger.debug("the %s ends, because the broker halts: %s", what, error)
 
-        self._services.work.keep_going(what, run_until_disk_fails())
+        self._services.work.run_until_stopped(what, run_until_disk_fails())
 
     async def _repair_segment(self, partition: Partition, segment: Segment) -> None:
         if not partition.deleted:
@@ -151,7 +153,7 @@ class LogRepair:
                 is_due = (has_leader and not brokers) or clock.steady_ms() >= patient_until_ms
                 if is_due and (hole, not brokers) not in reported:
                     reported[hole, not brokers] = None
-                    _report(log.name, hole, brokers)
+                    _log_unrepaired_hole(log.name, hole, brokers)
             pause_ms = _LOST_ASK_AGAIN_MS if has_leader and not any(silent) else _ASK_AGAIN_MS
             await self._services.purgatory.pause(pause_ms)
         del self._healing[partition]
@@ -232,7 +234,7 @@ class LogRepair:
             partition.wake_all()
 
 
-def _report(log_name: str, hole: Hole, silent: list[BrokerId]) -> None:
+def _log_unrepaired_hole(log_name: str, hole: Hole, silent: list[BrokerId]) -> None:
     brokers = ", ".join(map(str, silent))
     logger.warning(
         "%s lacks the %s, and %s. Consumers, followers and coordinators stop there. To go on "

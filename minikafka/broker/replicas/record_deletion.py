@@ -22,10 +22,10 @@ def delete_records(
         The lowest log start offset of all live replicas.
 
     Raises:
-        KafkaError: as `ReplicaManager.leading`; OFFSET_OUT_OF_RANGE above the high watermark or
+        KafkaError: as `ReplicaManager.get_leader_partition`; OFFSET_OUT_OF_RANGE above the high watermark or
             below 0.
     """
-    partition = replicas.leading(*topic_partition)
+    partition = replicas.get_leader_partition(*topic_partition)
     log = partition.log
     target = log.high_watermark if offset == -1 else offset
     if not 0 <= target <= log.high_watermark:

@@ -149,7 +149,7 @@ def _forgotten_topics(forgotten: Mapping[tuple[TopicId, int], str]) -> list[Forg
     return list(by_topic.values())
 
 
-def _is_other(partition: Partition, topic_id: TopicId | None) -> bool:
+def _is_stale_topic_id(partition: Partition, topic_id: TopicId | None) -> bool:
     """Return True if `topic_id` is the id of an older topic with the same name."""
     return topic_id is not None and topic_id != partition.topic_id
 
@@ -234,14 +234,14 @@ class ReplicaFetcher:
         self._changed.pop(topic_partition, None)
         self._stops.pop(topic_partition, None)
         if followed is not None:
-            self._forget(followed.partition)
+            self._remove_from_session(followed.partition)
             self._send_soon()
         if len(self._names) > 2 * len(self._followed):  # most belong to deleted topics
             self._names = {
                 other.partition.topic_id: topic for (topic, _), other in self._followed.items()
             }
 
-    def _forget(self, partition: Partition) -> None:
+    def _remove_from_session(self, partition: Partition) -> None:
         topic, index = partition.topic_partition
         self._forgotten[partition.topic_id, index] = topic
 
@@ -280,7 +280,7 @@ class ReplicaFetcher:
         full = self._session_id == 0
         topics = _topics_to_fetch(
             self._followed,
-            self._all_names() if full else self._changed,
+            self._fetchable_partitions() if full else self._changed,
             self._config.replica_fetch_max_bytes,
         )
         if full and not topics:
@@ -312,7 +312,7 @@ class ReplicaFetcher:
         answer = self._channel.request(ApiKey.FETCH, FETCH_VERSION, request)
         answer.on_done(lambda done: self._on_response(number, done))
 
-    def _all_names(self) -> list[TopicPartition]:
+    def _fetchable_partitions(self) -> list[TopicPartition]:
         names = [followed.partition.topic_partition for followed in self._followed.values()]
         return [name for name in names if name not in self._retries]
 
@@ -326,12 +326,12 @@ class ReplicaFetcher:
             response: FetchResponse = done.result()
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d: fetch from %d: %s", self._node_id, self.leader_id, error)
-            self._start_over(self._config.replica_fetch_backoff_ms)
+            self._restart_session(self._config.replica_fetch_backoff_ms)
             return
         if response.error_code:
             # The leader has closed the session or expects another epoch: start a new one at once.
             gone = response.error_code in _SESSION_ERRORS
-            self._start_over(0 if gone else self._config.replica_fetch_backoff_ms)
+            self._restart_session(0 if gone else self._config.replica_fetch_backoff_ms)
             return
         # There is no session: the leader had no room, or the last partition was removed.
         self._sessionless = not response.session_id and not self._session_id
@@ -353,16 +353,18 @@ class ReplicaFetcher:
                 followed = None if name is None else self._followed.get((name, fetched.index))
                 if followed is None or (
                     topic.topic_id is not followed.partition.topic_id
-                    and _is_other(followed.partition, topic.topic_id)
+                    and _is_stale_topic_id(followed.partition, topic.topic_id)
                 ):
                     continue
                 if number < followed.valid_from:
                     self._refetch_all(followed)
-                elif self._on_partition(followed, fetched):
+                elif self._apply_partition_response(followed, fetched):
                     changed = True
         return changed
 
-    def _on_partition(self, followed: Followed, fetched: FetchPartitionResponse) -> bool:
+    def _apply_partition_response(
+        self, followed: Followed, fetched: FetchPartitionResponse
+    ) -> bool:
         """Apply one partition of a response; return whether it brought anything new."""
         partition = followed.partition
         follower = partition.follower
@@ -382,7 +384,9 @@ class ReplicaFetcher:
             self._back_off(partition)
             return False
         follower.on_records(batches, fetched.high_watermark, fetched.log_start_offset)
-        if self._quota.active and self._is_held(partition, batches, fetched.high_watermark):
+        if self._quota.active and self._record_and_check_quota(
+            partition, batches, fetched.high_watermark
+        ):
             self._back_off(partition)
         elif log.log_end_offset != end or log.log_start_offset != start:
             # The next request reports the new offsets, which acknowledges these batches.
@@ -396,7 +400,7 @@ class ReplicaFetcher:
             partition.high_watermark_moved.wake()
         return moved or log.log_end_offset != end
 
-    def _is_held(
+    def _record_and_check_quota(
         self, partition: Partition, batches: Sequence[Batch], high_watermark: int
     ) -> bool:
         """Count the received bytes; return whether the partition must pause (KIP-73)."""
@@ -427,10 +431,10 @@ class ReplicaFetcher:
             return
         logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
         if fetched.error_code in _UNREADABLE:
-            self._report_stop(follower, ErrorCode(fetched.error_code))
+            self._log_unreadable_leader(follower, ErrorCode(fetched.error_code))
         self._back_off(followed.partition)
 
-    def _report_stop(self, follower: PartitionFollower, code: ErrorCode) -> None:
+    def _log_unreadable_leader(self, follower: PartitionFollower, code: ErrorCode) -> None:
         """Log once that the leader cannot read the records that this follower needs."""
         name = follower.log.partition
         stop = (follower.log.log_end_offset, code)
@@ -450,7 +454,7 @@ class ReplicaFetcher:
         """Pause a partition for replica.fetch.backoff.ms."""
         name = partition.topic_partition
         # If the partition stayed in the session, the leader would repeat its response at once.
-        self._forget(partition)
+        self._remove_from_session(partition)
         self._changed.pop(name, None)
         self._cancel_retry(name)
         self._retries[name] = self._timers.call_later(
@@ -470,7 +474,7 @@ class ReplicaFetcher:
         """
         name = followed.partition.topic_partition
         if name not in self._retries:
-            self._forget(followed.partition)
+            self._remove_from_session(followed.partition)
             self._changed[name] = None
 
     def _retry(self, name: TopicPartition) -> None:
@@ -484,7 +488,7 @@ class ReplicaFetcher:
         if handle is not None:
             handle.cancel()
 
-    def _start_over(self, delay_ms: int) -> None:
+    def _restart_session(self, delay_ms: int) -> None:
         """Start a new session after `delay_ms`, and ignore responses in flight."""
         self._session_id = 0
         self._session_epoch = 0

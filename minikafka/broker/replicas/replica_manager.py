@@ -178,7 +178,7 @@ class ReplicaManager:
         lost = sum(partition.records_lost for partition in self._partitions.values())
         return lost + self._lost_and_deleted
 
-    def leading(
+    def get_leader_partition(
         self,
         topic: str,
         index: int,
@@ -227,8 +227,8 @@ class ReplicaManager:
     def leader(
         self, topic_partition: TopicPartition, current_leader_epoch: int = -1
     ) -> PartitionLeader:
-        """Return the leader state of a partition; raise the errors of `leading`."""
-        leader = self.leading(*topic_partition, current_leader_epoch).leader
+        """Return the leader state of a partition; raise the errors of `get_leader_partition`."""
+        leader = self.get_leader_partition(*topic_partition, current_leader_epoch).leader
         assert leader is not None
         return leader
 
@@ -237,23 +237,23 @@ class ReplicaManager:
         role = partition.leader or partition.follower
         if role is not None:
             return role.leader_epoch
-        state = self._state(*partition.topic_partition)
+        state = self._partition_state(*partition.topic_partition)
         return -1 if state is None else state.leader_epoch
 
     def _not_hosted_error(self, topic: str, index: int) -> ErrorCode:
-        known = self._state(topic, index) is not None
+        known = self._partition_state(topic, index) is not None
         return (
             ErrorCode.NOT_LEADER_OR_FOLLOWER if known else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
         )
 
-    def _state(self, topic: str, index: int) -> PartitionImage | None:
+    def _partition_state(self, topic: str, index: int) -> PartitionImage | None:
         if self._image is None:
             return None
         return self._image.partition(TopicPartition(topic, index))
 
     # progress of logs and followers
 
-    def appended(self, partition: Partition, acks: int) -> None:
+    def on_appended(self, partition: Partition, acks: int) -> None:
         """Wake the requests that wait for new records.
 
         If the leader is the only in-sync replica, the high watermark advances, too.
@@ -330,7 +330,7 @@ class ReplicaManager:
 
     def on_copied(self, partition: Partition) -> None:
         """Continue the work that has waited for a copy of damaged records."""
-        state = self._state(*partition.topic_partition)
+        state = self._partition_state(*partition.topic_partition)
         partition.is_held = False
         if state is not None and partition.leader is None:
             self._apply_role(partition, state)
@@ -449,12 +449,12 @@ class ReplicaManager:
                 self._delete(partition)
             return
         if partition is None:
-            partition = self._open(topic_partition, topic_id, state, image)
+            partition = self._open_partition(topic_partition, topic_id, state, image)
         self._apply_role(partition, state)
         self._on_role(partition)
         partition.wake_all()
 
-    def _open(
+    def _open_partition(
         self,
         topic_partition: TopicPartition,
         topic_id: TopicId,
@@ -480,7 +480,7 @@ class ReplicaManager:
             topic_partition, topic_id, log
         )
         is_unchecked = stored is not None and self._compares_logs and len(state.replicas) > 1
-        if is_unchecked or self._is_marked(partition):
+        if is_unchecked or self._has_mark_file(partition):
             partition.is_doubtful = True
             partition.is_last_resort = (
                 self.node_id in state.isr + state.elr + state.last_known_elr
@@ -489,7 +489,7 @@ class ReplicaManager:
                 log.remove_impossible_end(state.leader_epoch)
         return partition
 
-    def _is_marked(self, partition: Partition) -> bool:
+    def _has_mark_file(self, partition: Partition) -> bool:
         return self._storage.size(missing_records_file(partition.log.name)) > 0
 
     def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
@@ -506,13 +506,13 @@ class ReplicaManager:
         assert self._image is not None
         if state.leader not in (NO_LEADER, self.node_id):
             partition.is_last_resort = False
-            if self._is_marked(partition):
+            if self._has_mark_file(partition):
                 # This must precede the first fetch, with which the follower would join the ISR.
                 partition.log.truncate_fully(0)
                 self._storage.delete(missing_records_file(partition.log.name))
                 partition.is_held = False
         is_vouched = has_all_committed_records(state, self.node_id, has_elr=self._image.has_elr)
-        if is_vouched and not self._is_marked(partition):
+        if is_vouched and not self._has_mark_file(partition):
             self.trust(partition)
 
     def _become_leader(self, partition: Partition, state: PartitionImage) -> None:

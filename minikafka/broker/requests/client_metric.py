@@ -41,7 +41,7 @@ class ClientMetric(Struct, frozen=True):
 
 
 class PushedMetrics(Struct, frozen=True, dict=True):
-    """The metrics in one push of a client.
+    """The metrics that a client sent in one PushTelemetry request.
 
     Attributes:
         broker: the broker that received it.
@@ -69,7 +69,7 @@ class PushedMetrics(Struct, frozen=True, dict=True):
 
     def value(self, name: str) -> float | None:
         """Return the first value of a metric, or None if the client did not push it."""
-        return next((each.value for each in self.metrics if each.name == name), None)
+        return next((metric.value for metric in self.metrics if metric.name == name), None)
 
 
 def decode_metrics(payload: bytes) -> Iterator[ClientMetric]:
@@ -79,83 +79,85 @@ def decode_metrics(payload: bytes) -> Iterator[ClientMetric]:
         ValueError: the payload is malformed.
     """
     try:
-        for resource in _messages(memoryview(payload), 1):
+        for resource in _length_delimited_fields(memoryview(payload), 1):
             labels: dict[str, str] = {}
-            for attributes in _messages(resource, 1):
-                labels |= _labels(attributes, 1)
-            for scope in _messages(resource, 2):
-                for metric in _messages(scope, 2):
-                    yield from _values(metric, labels)
+            for attributes in _length_delimited_fields(resource, 1):
+                labels |= _decode_labels(attributes, 1)
+            for scope in _length_delimited_fields(resource, 2):
+                for metric in _length_delimited_fields(scope, 2):
+                    yield from _decode_data_points(metric, labels)
     except (IndexError, struct.error, UnicodeDecodeError) as error:
         raise ValueError("the payload is no MetricsData of OpenTelemetry") from error
 
 
-def _values(metric: memoryview, labels: Mapping[str, str]) -> Iterator[ClientMetric]:
-    name = "".join(str(each, "utf-8") for each in _messages(metric, 1))
+def _decode_data_points(
+    metric: memoryview, labels: Mapping[str, str]
+) -> Iterator[ClientMetric]:
+    name = "".join(str(text, "utf-8") for text in _length_delimited_fields(metric, 1))
     for kind in (_GAUGE, _SUM):
-        for data in _messages(metric, kind):
-            for point in _messages(data, 1):
+        for data in _length_delimited_fields(metric, kind):
+            for point in _length_delimited_fields(data, 1):
                 value = 0.0
-                for number, field in _fields(point):
+                for number, field in _decode_fields(point):
                     if isinstance(field, memoryview) and number == _AS_DOUBLE:
                         value = _DOUBLE.unpack(field)[0]
                     elif isinstance(field, memoryview) and number == _AS_LONG:
                         value = _LONG.unpack(field)[0]
-                yield ClientMetric(name, value, {**labels, **_labels(point, _LABELS)})
+                yield ClientMetric(name, value, {**labels, **_decode_labels(point, _LABELS)})
 
 
-def _labels(message: memoryview, number: int) -> dict[str, str]:
+def _decode_labels(message: memoryview, number: int) -> dict[str, str]:
     """Return the key-value pairs in field `number`, with values as text."""
-    found = {}
-    for pair in _messages(message, number):
-        key = "".join(str(each, "utf-8") for each in _messages(pair, 1))
-        found[key] = "".join(
+    labels = {}
+    for pair in _length_delimited_fields(message, number):
+        key = "".join(str(text, "utf-8") for text in _length_delimited_fields(pair, 1))
+        labels[key] = "".join(
             str(value, "utf-8") if isinstance(value, memoryview) else str(value)
-            for held in _messages(pair, 2)
-            for _, value in _fields(held)
+            for held in _length_delimited_fields(pair, 2)
+            for _, value in _decode_fields(held)
         )
-    return found
+    return labels
 
 
-def _messages(message: memoryview, number: int) -> Iterator[memoryview]:
+def _length_delimited_fields(message: memoryview, number: int) -> Iterator[memoryview]:
     """Return the fields `number` that have a length: messages, texts and bytes."""
-    for each, field in _fields(message):
-        if each == number and isinstance(field, memoryview):
+    for field_number, field in _decode_fields(message):
+        if field_number == number and isinstance(field, memoryview):
             yield field
 
 
-def _fields(message: memoryview) -> Iterator[tuple[int, _Field]]:
+def _decode_fields(message: memoryview) -> Iterator[tuple[int, _Field]]:
     """Return number and value of each field; fixed numbers stay bytes."""
-    at = 0
-    while at < len(message):
-        tag, at = _varint(message, at)
+    position = 0
+    while position < len(message):
+        tag, position = _read_varint(message, position)
         kind = tag & 7
         field = tag >> 3
         if kind == _VARINT:
-            value, at = _varint(message, at)
+            value, position = _read_varint(message, position)
             yield field, value
             continue
         if kind == _BYTES:
-            size, at = _varint(message, at)
+            size, position = _read_varint(message, position)
         elif kind in (_FIXED64, _FIXED32):
             size = 8 if kind == _FIXED64 else 4
         else:
             raise ValueError(
                 f"the payload is no MetricsData of OpenTelemetry: wire type {kind}"
             )
-        if at + size > len(message):
+        if position + size > len(message):
             raise ValueError("the payload is no MetricsData of OpenTelemetry: it is cut off")
-        yield field, message[at : at + size]
-        at += size
+        yield field, message[position : position + size]
+        position += size
 
 
-def _varint(message: memoryview, at: int) -> tuple[int, int]:
+def _read_varint(message: memoryview, position: int) -> tuple[int, int]:
     """Return the number at a position, and the position after it."""
     value = shift = 0
     while True:
-        byte = message[at]
-        at += 1
+        byte = message[position]
+        position += 1
         value |= (byte & 0x7F) << shift
         if byte < 0x80:
-            return value, at
+            return value, position
         shift += 7

@@ -17,13 +17,13 @@ _ACTIONS = ("error", "drop", "delay", "hold", "throttle")
 @checks_arguments
 @dataclass(frozen=True, repr=False)
 class FaultRule:
-    """Lets matching requests of clients fail, wait or lose their response.
+    """Makes matching client requests fail, wait or lose their response.
 
     A rule has exactly one of the actions `error`, `drop`, `delay`, `hold` and `throttle`. The
-    action comes before the request takes effect, or after it with `after=True`.
+    action happens before the request takes effect, unless you pass `after=True`.
 
     If a rule names a topic, partition or group, only that part of a request gets the error. The
-    other parts take effect and get their normal answer.
+    other parts take effect and get their normal response.
 
     Args:
         api: name or key of the API, such as "Produce"; None matches every API.
@@ -40,10 +40,10 @@ class FaultRule:
         group: group id.
         client_id: the client's `client.id`.
         transactional_id: the producer's `transactional.id`.
-        times: number of requests that fail; None is no limit, or 1 if `nth` is given.
-        nth: the first matching request that fails, counted from 1.
+        times: how many requests the rule affects. The default is all, or one if `nth` is given.
+        nth: start with the nth matching request, counting from 1.
         chance: probability that a matching request fails, from 0 to 1. The cluster's seed
-            decides.
+            determines which requests fail.
         when: called for each matching request; the rule does not fire if it returns False.
             It runs on the cluster's event loop, so it must not wait.
 
@@ -77,13 +77,13 @@ class FaultRule:
         """Check the arguments, and look up the API and the error."""
         given = [name for name in _ACTIONS if _is_given(getattr(self, name))]
         if len(given) != 1:
-            found = " and ".join(given) or "none"
-            raise ValueError(f"a rule needs one of {', '.join(_ACTIONS)}, not {found}")
+            actions = " and ".join(given) or "none"
+            raise ValueError(f"a rule needs one of {', '.join(_ACTIONS)}, not {actions}")
         for name in ("delay", "throttle"):
             _check_above_zero(name, getattr(self, name))
         for name in ("times", "nth"):
-            _check_whole(name, getattr(self, name), 1)
-        _check_whole("partition", self.partition, 0)
+            _check_integer(name, getattr(self, name), 1)
+        _check_integer("partition", self.partition, 0)
         if self.chance is not None and not 0 < self.chance <= 1:
             raise ValueError(f"chance must be above 0 and at most 1, not {self.chance}")
         if self.throttle is not None and self.after:
@@ -95,16 +95,16 @@ class FaultRule:
 
     @property
     def names_place(self) -> bool:
-        """True if the rule is for a topic or partition, not for whole requests."""
+        """True if the rule is limited to a topic or partition."""
         return self.topic is not None or self.partition is not None
 
     @property
     def names_part(self) -> bool:
-        """True if a request can match in some of its parts only."""
+        """True if the rule is limited to a topic, partition, group or transactional id."""
         return self.names_place or self.group is not None or self.transactional_id is not None
 
     def wants(self, part: Part) -> bool:
-        """Return True if the rule is for this part of a request."""
+        """Return True if the rule applies to this part of a request."""
         return (
             self.topic in (None, part.topic)
             and self.partition in (None, part.partition)
@@ -133,6 +133,6 @@ def _check_above_zero(name: str, value: float | None) -> None:
         raise ValueError(f"{name} must be above 0 seconds, not {value}")
 
 
-def _check_whole(name: str, value: object, least: int) -> None:
+def _check_integer(name: str, value: object, least: int) -> None:
     if value is not None and (not isinstance(value, int) or value < least):
         raise ValueError(f"{name} must be a whole number of at least {least}, not {value!r}")

@@ -21,11 +21,11 @@ _OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTI
 
 
 class ActiveFault:
-    """A fault rule of a running cluster. As a context manager, it removes the rule at the end.
+    """A fault rule of a running cluster. As a context manager, it removes the rule on exit.
 
     Attributes:
-        number: identifies the rule in its cluster; counts from 1.
-        fired: number of requests that it has changed so far.
+        number: the number of the rule within its cluster, starting at 1.
+        fired: how many requests the rule has affected so far.
     """
 
     def __init__(
@@ -53,12 +53,12 @@ class ActiveFault:
         self.remove()
 
     def remove(self) -> None:
-        """End the rule. Requests that it holds continue. Further calls do nothing."""
+        """Remove the rule and release the requests that it holds. Further calls do nothing."""
         self._remove(self)
 
     @property
     def exhausted(self) -> bool:
-        """True if the rule has fired as often as it should."""
+        """True if the rule has reached its limit of `times`."""
         times = self.rule.times
         if times is None and self.rule.nth is not None:
             times = 1
@@ -119,9 +119,9 @@ class Injection:
         rules = (fault.rule for fault in self.faults)
         return sum(rule.delay or 0.0 for rule in rules if rule.after is after)
 
-    def holding(self, *, after: bool) -> list[ActiveFault]:
+    def hold_faults(self, *, after: bool) -> list[ActiveFault]:
         """Return the rules that hold the request before or after its effect."""
-        return [each for each in self.faults if each.rule.hold and each.rule.after is after]
+        return [fault for fault in self.faults if fault.rule.hold and fault.rule.after is after]
 
 
 class FaultRules:
@@ -155,7 +155,7 @@ class FaultRules:
 
     def remove(self, fault: ActiveFault) -> None:
         """Remove a rule, and release the requests that it holds."""
-        self.active = tuple(each for each in self.active if each is not fault)
+        self.active = tuple(other for other in self.active if other is not fault)
         fault.let_go()
 
     def clear(self) -> None:
@@ -190,11 +190,11 @@ class FaultRules:
             if parts is None:
                 parts = find_parts()
                 free = list(parts)
-            matching = _matching(rule, api, parts, len(parts))
+            matching = _match_parts(rule, api, parts, len(parts))
             if matching is None:
                 continue
             if rule.code is not None or rule.drop:
-                matching = None if taken else _matching(rule, api, free, len(parts))
+                matching = None if taken else _match_parts(rule, api, free, len(parts))
             if not fault.fires(free=matching is not None) or matching is None:
                 continue
             if injection is None:
@@ -209,12 +209,12 @@ class FaultRules:
                 free = [part for part in free if part not in (matching.parts or free)]
                 taken = not free and not matching.open_ended
         self.active = tuple(
-            each for each in self.active if not each.exhausted or each.rule.hold
+            fault for fault in self.active if not fault.exhausted or fault.rule.hold
         )
         return injection
 
 
-def _matching(
+def _match_parts(
     rule: FaultRule, api: ApiKey, parts: Sequence[Part], count: int
 ) -> PartError | None:
     """Return the parts that a rule is for, or None if it is not for this request.
@@ -226,20 +226,20 @@ def _matching(
     code = rule.code or ErrorCode.NONE
     if not rule.names_part and len(parts) == count:
         return PartError(rule, code, None)
-    found = tuple(part for part in parts if rule.wants(part))
-    if found:
-        whole = len(found) == count and not rule.names_place
-        return PartError(rule, code, None if whole else found)
+    matching = tuple(part for part in parts if rule.wants(part))
+    if matching:
+        whole = len(matching) == count and not rule.names_place
+        return PartError(rule, code, None if whole else matching)
     if api not in _OPEN_ENDED or not rule.names_place:
         return None
     # Partitions of a topic that the request names, or topics of a request for all topics.
-    coarse = tuple(part for part in parts if _may_want(rule, part))
+    coarse = tuple(part for part in parts if _could_match(rule, part))
     if coarse or (api == ApiKey.METADATA and count == 0):
         return PartError(rule, code, coarse, open_ended=True)
     return None
 
 
-def _may_want(rule: FaultRule, part: Part) -> bool:
+def _could_match(rule: FaultRule, part: Part) -> bool:
     filled = part._replace(
         topic=part.topic or rule.topic,
         partition=rule.partition if part.partition is None else part.partition,

@@ -22,19 +22,19 @@ def api_named(api: str | int) -> ApiKey:
     Raises:
         ValueError: there is no such API, or only brokers use it.
     """
-    api = _number(api)
+    api = _parse_if_numeric(api)
     if isinstance(api, str):
-        wanted = _letters(api)
-        found = next((key for key in ApiKey if _letters(key.name) == wanted), None)
+        wanted = _normalize_name(api)
+        api_key = next((key for key in ApiKey if _normalize_name(key.name) == wanted), None)
     else:
-        found = SERVED.get(api)
-    if found is None:
+        api_key = SERVED.get(api)
+    if api_key is None:
         titles = [key.title for key in ApiKey if not key.internal]
         hint = did_you_mean(api, titles) or ": use a name such as 'Produce'"
         raise ValueError(f"there is no API {api!r}{hint}")
-    if found.internal:
-        raise ValueError(f"only brokers send {found.title}: name an API that clients use")
-    return found
+    if api_key.internal:
+        raise ValueError(f"only brokers send {api_key.title}: name an API that clients use")
+    return api_key
 
 
 def error_named(error: str | int) -> ErrorCode:
@@ -43,36 +43,38 @@ def error_named(error: str | int) -> ErrorCode:
     Raises:
         ValueError: Kafka has no such error code, or it is NONE.
     """
-    error = _number(error)
-    codes = {_letters(code.name): code for code in ErrorCode if code is not ErrorCode.NONE}
+    error = _parse_if_numeric(error)
+    codes = {
+        _normalize_name(code.name): code for code in ErrorCode if code is not ErrorCode.NONE
+    }
     if isinstance(error, str):
-        letters = _letters(error)
-        found = codes.get(letters, _FORMER_NAMES.get(letters))
+        letters = _normalize_name(error)
+        error_code = codes.get(letters, _FORMER_NAMES.get(letters))
     else:
-        found = next((code for code in codes.values() if code == error), None)
-    if error == 0 or (isinstance(error, str) and _letters(error) == "none"):
+        error_code = next((code for code in codes.values() if code == error), None)
+    if error == 0 or (isinstance(error, str) and _normalize_name(error) == "none"):
         raise ValueError(f"{error!r} is the code of success: name an error code")
-    if found is None:
+    if error_code is None:
         names = [code.name for code in codes.values()]
         hint = did_you_mean(error, names) or ": use a name such as 'NOT_LEADER_OR_FOLLOWER'"
         raise ValueError(f"Kafka has no error {error!r}{hint}")
-    return found
+    return error_code
 
 
 def did_you_mean(given: object, known: Iterable[str]) -> str:
     """Return `; did you mean X?` for the nearest known name, or "" if none is near."""
     from difflib import get_close_matches  # imported only for an error, to start faster
 
-    names = {_letters(name): name for name in known}
-    near = get_close_matches(_letters(str(given)), names, n=1, cutoff=0.5)
+    names = {_normalize_name(name): name for name in known}
+    near = get_close_matches(_normalize_name(str(given)), names, n=1, cutoff=0.5)
     return f"; did you mean {names[near[0]]}?" if near else ""
 
 
-def _number(name: str | int) -> str | int:
+def _parse_if_numeric(name: str | int) -> str | int:
     """Return the number that a text has, or the text."""
     is_number = isinstance(name, str) and name.removeprefix("-").isdecimal()
     return int(name) if is_number else name
 
 
-def _letters(name: str) -> str:
+def _normalize_name(name: str) -> str:
     return "".join(letter for letter in name.lower() if letter.isalnum())

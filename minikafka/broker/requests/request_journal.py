@@ -72,7 +72,7 @@ class RequestJournal:
                 answer = b"".join(buffers) if size <= RECORDS_BYTES_MAX else response
         kept: Any = frame
         if size > RECORDS_BYTES_MAX:
-            kept, answer, size = _reduced(frame, request, answer, response, size)
+            kept, answer, size = _strip_record_data(frame, request, answer, response, size)
         exchanges = self.exchanges
         # A plain tuple, because this runs for each request: a named one takes three times as long.
         exchanges.append((broker, header, kept, answer, faults, size))
@@ -109,7 +109,7 @@ class RequestJournal:
         self._trim()
 
     def add_unserved(self, problem: str, release: str) -> None:
-        """Let a subclass note a request that only another release of Kafka serves."""
+        """Hook for subclasses, called for a request that only another release of Kafka serves."""
 
     def _trim(self) -> None:
         """Remove the oldest requests until the journal is within its limits."""
@@ -138,7 +138,7 @@ class ClientTraffic:
         self.rules: FaultRules | None = None
         self.rules_added = 0
 
-    def refused(
+    def record_refusal(
         self, broker: int, client_id: str | None, reason: str, frame: memoryview | None
     ) -> None:
         """Record that a broker closes a connection because of a frame, or for another mistake."""
@@ -149,7 +149,7 @@ class ClientTraffic:
         self.journal.add_close(broker, header, reason)
 
 
-def _reduced(
+def _strip_record_data(
     frame: memoryview, request: Any, answer: Any, response: Any, size: int
 ) -> tuple[Any, Any, int]:
     """Return a large request and its response without records, and the size that is left."""
@@ -165,21 +165,27 @@ def _reduced(
 
 def _without_records(request: ProduceRequest, bytes_max: int) -> Any:
     """Return the request with null in place of larger records."""
-    return _emptied(request, lambda each: len(each.records or b"") > bytes_max, records=None)
+    return _strip_large_partitions(
+        request, lambda partition: len(partition.records or b"") > bytes_max, records=None
+    )
 
 
 def _without_batches(response: FetchResponse, bytes_max: int) -> Any:
     """Return the response without larger records; `size` still has their length."""
-    return _emptied(response, lambda each: each.size > bytes_max, batches=(), records=None)
+    return _strip_large_partitions(
+        response, lambda partition: partition.size > bytes_max, batches=(), records=None
+    )
 
 
-def _emptied(message: Any, is_large: Callable[[Any], bool], **fields: object) -> Any:
+def _strip_large_partitions(
+    message: Any, is_large: Callable[[Any], bool], **fields: object
+) -> Any:
     """Return the message with these values in its large partitions."""
 
     def partitions(topic: Any) -> list[Any]:
         return [
-            replace_fields(each, **fields) if is_large(each) else each
-            for each in topic.partitions
+            replace_fields(partition, **fields) if is_large(partition) else partition
+            for partition in topic.partitions
         ]
 
     topics = [replace_fields(topic, partitions=partitions(topic)) for topic in message.topics]

@@ -45,7 +45,7 @@ _WITH_CONFIGS = frozenset((ApiKey.ALTER_CONFIGS, ApiKey.INCREMENTAL_ALTER_CONFIG
 def without_secrets(api_key: int, message: Any) -> Any:
     """Return a request or a response with `[hidden]` in place of each secret."""
     if api_key in _WITH_FIELDS:
-        return _without_fields(message)
+        return _hide_secret_fields(message)
     if api_key in _WITH_CONFIGS and hasattr(message, "resources"):
         return replace_fields(
             message, resources=tuple(map(_without_passwords, message.resources))
@@ -53,14 +53,16 @@ def without_secrets(api_key: int, message: Any) -> Any:
     return message
 
 
-def _without_fields(value: Any) -> Any:
+def _hide_secret_fields(value: Any) -> Any:
     if isinstance(value, tuple | list):
-        return tuple(map(_without_fields, value))
+        return tuple(map(_hide_secret_fields, value))
     names = (name for name in field_names(type(value)) if not name.startswith("__"))
     fields = {name: getattr(value, name) for name in names}
     hidden = {
-        name: _HIDDEN.encode() if name in _FIELDS and each else _without_fields(each)
-        for name, each in fields.items()
+        name: _HIDDEN.encode()
+        if name in _FIELDS and field_value
+        else _hide_secret_fields(field_value)
+        for name, field_value in fields.items()
     }
     return replace_fields(value, **hidden) if fields else value
 
@@ -69,10 +71,10 @@ def _without_passwords(resource: Any) -> Any:
     if resource.resource_type != _BROKER_RESOURCE:
         return resource
     configs = (
-        replace_fields(each, value=_HIDDEN)
-        if each.value and _may_be_secret(each.name)
-        else each
-        for each in resource.configs
+        replace_fields(config, value=_HIDDEN)
+        if config.value and _may_be_secret(config.name)
+        else config
+        for config in resource.configs
     )
     return replace_fields(resource, configs=tuple(configs))
 
@@ -83,7 +85,7 @@ def _may_be_secret(name: str) -> bool:
     if name.startswith("listener.name."):
         rest = name.split(".", 3)[-1]
         names = [rest, rest.partition(".")[2]]
-    keys = (BROKER_KEYS.get(each) or DYNAMIC_KEYS.get(each) for each in names)
+    keys = (BROKER_KEYS.get(name) or DYNAMIC_KEYS.get(name) for name in names)
     return next((key.sensitive for key in keys if key is not None), True)
 
 
@@ -111,16 +113,16 @@ class RecordedRequest:
     Attributes:
         api: name of the API, for example "Produce"; "" if the broker closed a connection without
             a readable request.
-        version: of the request and the response.
+        version: the API version of the request and the response.
         client_id: the client's `client.id`; "" if it has none.
         broker: id of the broker that got the request.
-        topics: names of the topics in the request; the id of a topic that no longer exists.
+        topics: names of the topics in the request. A deleted topic may appear as its id.
         request: the decoded request. The records of a large Produce request are None. Passwords,
             tokens and keys are `[hidden]`, also in the response. None if the broker closed the
             connection without reading the request.
         response: the decoded response, without the records of a large Fetch response; None if the
             client got no response.
-        errors: the different error codes in the response, without NONE.
+        errors: the distinct error codes in the response, without NONE.
         faults: the fault rules that changed the request or its response.
         closed: why the broker closed the connection instead of responding; None if it did not.
     """
@@ -132,7 +134,7 @@ class RecordedRequest:
         self.version = exchange.header.api_version
         self.client_id = exchange.header.client_id or ""
         self.broker = exchange.broker
-        self.faults: tuple[FaultRule, ...] = tuple(each.rule for each in exchange.faults)
+        self.faults: tuple[FaultRule, ...] = tuple(fault.rule for fault in exchange.faults)
         self._exchange = exchange
         self._topic_name = topic_name
 
@@ -198,16 +200,19 @@ def _errors_in(value: Any) -> Iterator[ErrorCode]:
             yield from _errors_in(item)
         return
     for name in field_names(type(value)):
-        found = getattr(value, name)
+        field_value = getattr(value, name)
         if not name.endswith("error_code"):
-            yield from _errors_in(found)
-        elif found is not None and int(getattr(found, "value", found)) != ErrorCode.NONE:
-            yield ErrorCode(int(getattr(found, "value", found)))
+            yield from _errors_in(field_value)
+        elif (
+            field_value is not None
+            and int(getattr(field_value, "value", field_value)) != ErrorCode.NONE
+        ):
+            yield ErrorCode(int(getattr(field_value, "value", field_value)))
 
 
 @checks_arguments
 class RequestLog(Sequence[RecordedRequest]):
-    """The newest requests of clients to the brokers of a cluster, newest last.
+    """The most recent requests that clients sent to the cluster's brokers, oldest first.
 
     Requests between brokers are not included, nor those of the cluster's own methods, such as
     `create_topic`.
@@ -229,18 +234,18 @@ class RequestLog(Sequence[RecordedRequest]):
     def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
 
     def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
-        found = self._exchanges()[index]
-        if isinstance(found, Exchange):
-            return self._recorded(found)
-        return [self._recorded(each) for each in found]
+        selected = self._exchanges()[index]
+        if isinstance(selected, Exchange):
+            return self._to_recorded_request(selected)
+        return [self._to_recorded_request(exchange) for exchange in selected]
 
     def __iter__(self) -> Iterator[RecordedRequest]:
-        return map(self._recorded, self._exchanges())
+        return map(self._to_recorded_request, self._exchanges())
 
     def _exchanges(self) -> list[Exchange]:
-        return [Exchange(*each) for each in tuple(self._journal.exchanges)]
+        return [Exchange(*fields) for fields in tuple(self._journal.exchanges)]
 
-    def _recorded(self, exchange: Exchange) -> RecordedRequest:
+    def _to_recorded_request(self, exchange: Exchange) -> RecordedRequest:
         return RecordedRequest(exchange, self._topic_name)
 
     def filter(
@@ -258,13 +263,13 @@ class RequestLog(Sequence[RecordedRequest]):
         """
         key = None if api is None else api_named(api)
         return [
-            found
+            request
             for exchange in self._exchanges()
             if key in (None, exchange.header.api_key)
             and client_id in (None, exchange.header.client_id)
             and broker in (None, exchange.broker)
-            for found in (self._recorded(exchange),)
-            if topic is None or topic in found.topics
+            for request in (self._to_recorded_request(exchange),)
+            if topic is None or topic in request.topics
         ]
 
     def clear(self) -> None:

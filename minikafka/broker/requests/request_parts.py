@@ -77,12 +77,12 @@ class Part(NamedTuple):
 
 def parts_of(message: Any) -> Iterator[Part]:
     """Return the smallest parts that a message names: partitions, else topics, else groups."""
-    return _parts(message, Part())
+    return _walk_parts(message, Part())
 
 
-def without(message: M, gone: Callable[[Part], bool]) -> tuple[M, bool]:
-    """Return the message without the parts for which `gone` is true, and whether any is left."""
-    return _keep(message, Part(), gone)
+def remove_parts(message: M, should_remove: Callable[[Part], bool]) -> tuple[M, bool]:
+    """Return the message without the parts for which `should_remove` is true, and whether any is left."""
+    return _remove_from_struct(message, Part(), should_remove)
 
 
 class _Fields(NamedTuple):
@@ -100,7 +100,7 @@ def _fields_of(struct: Any) -> _Fields:
     return _Fields(ids, arrays)
 
 
-def _here(message: Any, outer: Part) -> Part:
+def _part_of_struct(message: Any, outer: Part) -> Part:
     """Return the ids of a struct and of those around it."""
     values: list[Any] = list(outer)
     struct: Any = type(message)
@@ -113,18 +113,20 @@ def _here(message: Any, outer: Part) -> Part:
     if resource == _TOPIC_RESOURCE:
         return here._replace(topic=message.resource_name)
     if hasattr(message, "key"):
-        return _keyed(here, message, message.key)
+        return _with_coordinator_key(here, message, message.key)
     return here
 
 
-def _keyed(here: Part, message: Any, key: str) -> Part:
+def _with_coordinator_key(here: Part, message: Any, key: str) -> Part:
     """Add the key of a FindCoordinator request: a group or a transactional id."""
     if getattr(message, "key_type", _GROUP_KEY) == _GROUP_KEY:
         return here._replace(group=key)
     return here._replace(transactional_id=key)
 
 
-def _inner(message: Any, here: Part) -> Iterator[tuple[str, list[tuple[Any, Part | None]]]]:
+def _nested_arrays(
+    message: Any, here: Part
+) -> Iterator[tuple[str, list[tuple[Any, Part | None]]]]:
     """Return each array of a struct: its values, with their parts if they are no structs."""
     struct: Any = type(message)
     for name in _fields_of(struct).arrays:
@@ -132,43 +134,49 @@ def _inner(message: Any, here: Part) -> Iterator[tuple[str, list[tuple[Any, Part
         if not isinstance(values, (tuple, list)) or not values:
             continue
         if name == "coordinator_keys":
-            yield name, [(key, _keyed(here, message, key)) for key in values]
+            yield name, [(key, _with_coordinator_key(here, message, key)) for key in values]
         elif field_names(type(values[0])):
-            if any(next(_parts(value, here), None) for value in values):
+            if any(next(_walk_parts(value, here), None) for value in values):
                 yield name, [(value, None) for value in values]
         elif (index := _ID_ARRAYS.get(name)) is not None:
-            yield name, [(value, _with(here, index, value)) for value in values]
+            yield name, [(value, _with_id(here, index, value)) for value in values]
 
 
-def _with(part: Part, index: int, value: Any) -> Part:
+def _with_id(part: Part, index: int, value: Any) -> Part:
     values: list[Any] = list(part)
     values[index] = value
     return Part(*values)
 
 
-def _parts(message: Any, outer: Part) -> Iterator[Part]:
-    here = _here(message, outer)
-    found = False
-    for _, values in _inner(message, here):
+def _walk_parts(message: Any, outer: Part) -> Iterator[Part]:
+    here = _part_of_struct(message, outer)
+    has_inner_parts = False
+    for _, values in _nested_arrays(message, here):
         for value, part in values:
-            for each in (part,) if part is not None else _parts(value, here):
-                found = True
-                yield each
-    if not found and here != outer:
+            for inner_part in (part,) if part is not None else _walk_parts(value, here):
+                has_inner_parts = True
+                yield inner_part
+    if not has_inner_parts and here != outer:
         yield here
 
 
-def _keep(message: Any, outer: Part, gone: Callable[[Part], bool]) -> tuple[Any, bool]:
-    """Return a struct without the `gone` parts, and whether anything is left of it."""
-    here = _here(message, outer)
+def _remove_from_struct(
+    message: Any, outer: Part, should_remove: Callable[[Part], bool]
+) -> tuple[Any, bool]:
+    """Return a struct without the `should_remove` parts, and whether anything is left of it."""
+    here = _part_of_struct(message, outer)
     kept_arrays: dict[str, Any] = {}
-    for name, values in _inner(message, here):
+    for name, values in _nested_arrays(message, here):
         kept = []
         for value, part in values:
-            rest, some = _keep(value, here, gone) if part is None else (value, not gone(part))
-            if some:
+            rest, has_remainder = (
+                _remove_from_struct(value, here, should_remove)
+                if part is None
+                else (value, not should_remove(part))
+            )
+            if has_remainder:
                 kept.append(rest)
         kept_arrays[name] = type(getattr(message, name))(kept)
     if kept_arrays:
         return replace_fields(message, **kept_arrays), any(kept_arrays.values())
-    return message, not (here != outer and gone(here))
+    return message, not (here != outer and should_remove(here))

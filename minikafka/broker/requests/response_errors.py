@@ -1,7 +1,7 @@
 """Writes errors of single partitions, topics or groups into the response of any API and version.
 
-The places for errors are found in the schema of the response. Produce and Fetch have values of
-their own with the same structure.
+The error fields are looked up in the schema of the response. Produce and Fetch have handwritten
+classes with the same structure.
 """
 
 from __future__ import annotations
@@ -52,14 +52,14 @@ class _Level(NamedTuple):
 
 
 @lru_cache(maxsize=512)
-def _levels(struct: EntityClass) -> tuple[_Level, ...]:
-    """Return the arrays of a struct that have places for errors, by partition, topic or group."""
-    found = []
+def _error_levels(struct: EntityClass) -> tuple[_Level, ...]:
+    """Return the arrays of a struct that have error fields, by partition, topic or group."""
+    levels = []
     for item in schema_fields(struct):
         if item.struct is None or not item.is_array:
             continue
         described = schema_fields(item.struct)
-        names = [each.name for each in described]
+        names = [field.name for field in described]
         ids = tuple((name, ID_FIELDS[name]) for name in names if name in ID_FIELDS)
         extra = {name: _NO_VALUES[name] for name in names if name in _NO_VALUES}
         if "resource_name" in names:
@@ -69,33 +69,35 @@ def _levels(struct: EntityClass) -> tuple[_Level, ...]:
             ids = (("key", ID_FIELDS["group_id"]),)
         if "error_message" in names:
             extra["error_message"] = INJECTED
-        codes = [each.name for each in described if each.kafka_type == "error_code"]
-        inner = _levels(item.struct)
+        codes = [field.name for field in described if field.kafka_type == "error_code"]
+        inner = _error_levels(item.struct)
         if ids and (codes or inner):
             code = codes[0] if codes else None
-            found.append(_Level(item.name, ids, code, inner, extra))
-    return tuple(found)
+            levels.append(_Level(item.name, ids, code, inner, extra))
+    return tuple(levels)
 
 
-def has_place_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
+def has_error_field_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
     """Return True if responses of this version have an error for each of these parts."""
     if api_key in _OWN:  # Produce names a transactional id, but has errors only for partitions
         return all(part.topic is not None or part.topic_id is not None for part in parts)
-    levels = _levels(response_class(api_key, version))
+    levels = _error_levels(response_class(api_key, version))
     return any(
         part[at] is not None for level in levels for part in parts for _, at in level.ids
     )
 
 
-def errors_for(api_key: int, version: int, parts: Sequence[Part], code: ErrorCode) -> Any:
+def build_error_response(
+    api_key: int, version: int, parts: Sequence[Part], code: ErrorCode
+) -> Any:
     """Return a response that has only these parts, each with the error."""
     if api_key in _OWN:
-        return _own_errors(api_key, parts, code)
-    shape = _errors(_levels(response_class(api_key, version)), parts, code)
+        return _produce_or_fetch_errors(api_key, parts, code)
+    shape = _build_error_arrays(_error_levels(response_class(api_key, version)), parts, code)
     return build_response(api_key, version, shape)
 
 
-def _errors(
+def _build_error_arrays(
     levels: tuple[_Level, ...], parts: Sequence[Part], code: ErrorCode
 ) -> dict[str, object]:
     """Return the arrays with one struct for each id that the parts have at this level."""
@@ -108,16 +110,17 @@ def _errors(
                 groups.setdefault(key, []).append(part)
         if groups:
             arrays[level.array] = [
-                _error(level, key, members, code) for key, members in groups.items()
+                _build_error_struct(level, key, members, code)
+                for key, members in groups.items()
             ]
     return arrays
 
 
-def _error(
+def _build_error_struct(
     level: _Level, key: tuple[object, ...], parts: Sequence[Part], code: ErrorCode
 ) -> dict[str, object]:
     ids = {name: value for (name, _), value in zip(level.ids, key, strict=True)}
-    deeper = _errors(level.inner, parts, code)
+    deeper = _build_error_arrays(level.inner, parts, code)
     if deeper or level.code is None:
         return {**ids, **deeper}
     return {**level.extra, **ids, level.code: code}
@@ -130,7 +133,7 @@ _OWN: Mapping[int, tuple[Any, Any, Any]] = {
 """The classes of responses that do not come from the schemas: whole, topic and partition."""
 
 
-def _own_errors(api_key: int, parts: Sequence[Part], code: ErrorCode) -> Any:
+def _produce_or_fetch_errors(api_key: int, parts: Sequence[Part], code: ErrorCode) -> Any:
     whole, of_topic, of_partition = _OWN[api_key]
     topics: dict[object, Any] = {}
     for part in parts:
@@ -145,44 +148,46 @@ def _own_errors(api_key: int, parts: Sequence[Part], code: ErrorCode) -> Any:
     return whole(topics=list(topics.values()))
 
 
-def merged(response: Any, errors: Any) -> Any:
+def merge_errors(response: Any, errors: Any) -> Any:
     """Return the response with the parts of `errors` in place of its own, or added to them."""
     arrays: dict[str, Any] = {}
     for name in field_names(type(response)):
-        wrong = getattr(errors, name)
-        if isinstance(wrong, (tuple, list)) and wrong and _identity(wrong[0]):
+        failed = getattr(errors, name)
+        if isinstance(failed, (tuple, list)) and failed and _identifying_fields(failed[0]):
             own = getattr(response, name) or ()
-            arrays[name] = type(wrong)(_merged_items(own, wrong))
+            arrays[name] = type(failed)(_merge_items(own, failed))
     return replace_fields(response, **arrays) if arrays else response
 
 
-def _merged_items(own: Iterable[Any], wrong: Iterable[Any]) -> list[Any]:
-    """Return `own` with matching structs replaced from `wrong`, then the rest of `wrong`."""
-    waiting = list(wrong)
+def _merge_items(own: Iterable[Any], failed: Iterable[Any]) -> list[Any]:
+    """Return `own` with matching structs replaced from `failed`, then the rest of `failed`."""
+    waiting = list(failed)
     items = []
     for item in own:
-        ids = _identity(item)
-        match = next((each for each in waiting if ids & _identity(each)), None)
+        ids = _identifying_fields(item)
+        match = next(
+            (candidate for candidate in waiting if ids & _identifying_fields(candidate)), None
+        )
         if match is None:
             items.append(item)
             continue
         waiting.remove(match)
-        items.append(merged(item, match) if _is_container(match) else match)
+        items.append(merge_errors(item, match) if _has_nested_results(match) else match)
     return items + waiting
 
 
-def _identity(item: Any) -> frozenset[tuple[str, object]]:
+def _identifying_fields(item: Any) -> frozenset[tuple[str, object]]:
     """Return the ids of a struct; two structs match if they have an id in common."""
     names = field_names(type(item))
-    found = ((name, getattr(item, name)) for name in _IDENTIFYING if name in names)
-    return frozenset((name, value) for name, value in found if value not in (None, ZERO_ID))
+    ids = ((name, getattr(item, name)) for name in _IDENTIFYING if name in names)
+    return frozenset((name, value) for name, value in ids if value not in (None, ZERO_ID))
 
 
-def _is_container(item: Any) -> bool:
+def _has_nested_results(item: Any) -> bool:
     """Return True if the errors are in structs inside of this one."""
     return any(
         isinstance(value := getattr(item, name), (tuple, list))
         and bool(value)
-        and bool(_identity(value[0]))
+        and bool(_identifying_fields(value[0]))
         for name in field_names(type(item))
     )

@@ -51,10 +51,10 @@ class DeadLetters:
             partition: the partition from which the group reads; this broker leads it.
         """
         try:
-            records = list(self._letters(key, partition, dead))
-            topic = await self._find_topic(key.group_id)
+            records = list(self._build_records(key, partition, dead))
+            topic = await self._find_or_create_topic(key.group_id)
             limit = self._services.metadata.image.topic_config(topic).max_message_bytes
-            for batch in _batches(records, limit):
+            for batch in _split_into_batches(records, limit):
                 await self._produce(key, batch)
         except (KafkaError, ChannelClosed):
             return False
@@ -62,7 +62,7 @@ class DeadLetters:
 
     # --- the records -----------------------------------------------------------------------
 
-    def _letters(
+    def _build_records(
         self, key: ShareKey, partition: Partition, dead: DeadRecords
     ) -> Iterator[DecodedRecord]:
         """Yield one record for each offset, with key and value only if the group copies them."""
@@ -70,7 +70,7 @@ class DeadLetters:
         config = share_group_config(image, key.group_id)
         copied: dict[int, DecodedRecord] = {}
         if config["errors.deadletterqueue.copy.record.enable"]:
-            copied = _read(partition, dead)
+            copied = _read_source_records(partition, dead)
         topic = image.topic_names.get(key.topic_id, str(key.topic_id))
         now_ms = self._services.clock.wall_ms()
         for offset in range(dead.first, dead.last + 1):
@@ -89,14 +89,14 @@ class DeadLetters:
                 None if source is None else source.key,
                 None if source is None else source.value,
                 [
-                    (f"__dlq.errors.{name}", str(each).encode())
-                    for name, each in headers.items()
+                    (f"__dlq.errors.{name}", str(value).encode())
+                    for name, value in headers.items()
                 ],
             )
 
     # --- the topic -------------------------------------------------------------------------
 
-    def _check(self, group_id: str) -> tuple[str, TopicImage | None]:
+    def _check_topic(self, group_id: str) -> tuple[str, TopicImage | None]:
         """Return the name and the state of the dead-letter topic.
 
         Raises:
@@ -114,17 +114,17 @@ class DeadLetters:
             raise KafkaError(ErrorCode.INVALID_CONFIG)
         return name, topic
 
-    async def _find_topic(self, group_id: str) -> str:
+    async def _find_or_create_topic(self, group_id: str) -> str:
         """Return the name of the dead-letter topic; create the topic if it does not exist."""
-        name, topic = self._check(group_id)
+        name, topic = self._check_topic(group_id)
         if topic is None:
-            await self._create(name)
+            await self._create_topic(name)
             services = self._services
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
             await services.metadata.wait(lambda image: name in image.topics, deadline_ms)
         return name
 
-    async def _create(self, name: str) -> None:
+    async def _create_topic(self, name: str) -> None:
         configs = {_ENABLE: "true", "message.timestamp.type": "CreateTime"}
         shape = {
             "topics": [new_topic_shape(name, -1, -1, configs.items())],
@@ -146,7 +146,7 @@ class DeadLetters:
         for attempt in range(_ATTEMPTS):
             if attempt:
                 await back_off(self._services, attempt)
-            name, topic = self._check(key.group_id)
+            name, topic = self._check_topic(key.group_id)
             if topic is None:
                 raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
             index = key.partition % len(topic.partitions)
@@ -173,9 +173,9 @@ class DeadLetters:
         raise error
 
 
-def _read(partition: Partition, dead: DeadRecords) -> dict[int, DecodedRecord]:
+def _read_source_records(partition: Partition, dead: DeadRecords) -> dict[int, DecodedRecord]:
     """Return the committed records by offset, as far as the log still has them."""
-    found: dict[int, DecodedRecord] = {}
+    records: dict[int, DecodedRecord] = {}
     log = partition.log
     offset = max(dead.first, log.log_start_offset)
     while offset <= dead.last:
@@ -186,12 +186,12 @@ def _read(partition: Partition, dead: DeadRecords) -> dict[int, DecodedRecord]:
             break
         for batch in batches:
             if not batch.is_control:
-                found.update((record.offset, record) for record in decode_records(batch))
+                records.update((record.offset, record) for record in decode_records(batch))
         offset = batches[-1].next_offset
-    return found
+    return records
 
 
-def _batches(records: Iterable[DecodedRecord], bytes_max: int) -> Iterator[Batch]:
+def _split_into_batches(records: Iterable[DecodedRecord], bytes_max: int) -> Iterator[Batch]:
     """Yield batches of at most `bytes_max` bytes, except for larger single records."""
     waiting: list[DecodedRecord] = []
     size = HEADER_BYTES

@@ -52,14 +52,14 @@ async def back_off(services: BrokerServices, attempt: int) -> None:
     await services.purgatory.pause(min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS))
 
 
-def batches_in(partition: Any) -> tuple[StateBatch, ...]:
+def parse_state_batches(partition: Any) -> tuple[StateBatch, ...]:
     """Return the state batches in a partition of a request or response."""
-    return tuple(StateBatch(*_BATCH_VALUES(each)) for each in partition.state_batches)
+    return tuple(StateBatch(*_BATCH_VALUES(batch)) for batch in partition.state_batches)
 
 
 def batch_shapes(batches: Iterable[StateBatch]) -> list[Shape]:
     """Return state batches for a request or response."""
-    return [dict(zip(_BATCH_FIELDS, each, strict=True)) for each in batches]
+    return [dict(zip(_BATCH_FIELDS, batch, strict=True)) for batch in batches]
 
 
 class Persister:
@@ -81,15 +81,15 @@ class Persister:
                 coordinator responded. The other methods raise the same.
         """
         fields = {"state_epoch": state_epoch, "start_offset": start_offset}
-        await self._ask(ApiKey.INITIALIZE_SHARE_GROUP_STATE, key, fields)
+        await self._send_with_retries(ApiKey.INITIALIZE_SHARE_GROUP_STATE, key, fields)
 
     async def read(self, key: ShareKey, leader_epoch: LeaderEpoch) -> StoredShare:
         """Return the state of a share-partition; this fences leaders with an older epoch."""
         fields = {"leader_epoch": leader_epoch}
-        found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE, key, fields)
-        batches = batches_in(found)
+        state = await self._send_with_retries(ApiKey.READ_SHARE_GROUP_STATE, key, fields)
+        batches = parse_state_batches(state)
         return StoredShare(
-            0, found.state_epoch, leader_epoch, found.start_offset, -1, -1, batches
+            0, state.state_epoch, leader_epoch, state.start_offset, -1, -1, batches
         )
 
     async def write(
@@ -116,20 +116,20 @@ class Persister:
             "delivery_complete_count": complete_count,
             "state_batches": batch_shapes(batches),
         }
-        await self._ask(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
+        await self._send_with_retries(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
 
     async def summary(self, key: ShareKey) -> ShareSummary:
         """Return the progress of a share-partition, without a check of the leader epoch."""
-        found = await self._ask(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, {})
+        summary = await self._send_with_retries(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, {})
         return ShareSummary(
-            found.start_offset, found.leader_epoch, found.delivery_complete_count
+            summary.start_offset, summary.leader_epoch, summary.delivery_complete_count
         )
 
     async def delete(self, key: ShareKey) -> None:
         """Delete the state of a share-partition."""
-        await self._ask(ApiKey.DELETE_SHARE_GROUP_STATE, key, {})
+        await self._send_with_retries(ApiKey.DELETE_SHARE_GROUP_STATE, key, {})
 
-    async def _ask(
+    async def _send_with_retries(
         self,
         api_key: ApiKey,
         key: ShareKey,
@@ -149,7 +149,7 @@ class Persister:
                 if not is_wanted():
                     break
             try:
-                return await self._ask_once(api_key, key, request)
+                return await self._send_to_coordinator(api_key, key, request)
             except ChannelClosed as error:
                 refusal = KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, str(error))
             except KafkaError as error:
@@ -158,7 +158,9 @@ class Persister:
                 refusal = error
         raise refusal
 
-    async def _ask_once(self, api_key: ApiKey, key: ShareKey, request: object) -> Any:
+    async def _send_to_coordinator(
+        self, api_key: ApiKey, key: ShareKey, request: object
+    ) -> Any:
         services = self._services
         if self._coordinators.topic not in services.metadata.image.topics:
             await self._make_topic(key)
@@ -173,11 +175,11 @@ class Persister:
         answer = await self._send(coordinator_id, api_key, api_key.max, request)
         if not answer.results:
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
-        found = answer.results[0].partitions[0]
-        code = ErrorCode(int(found.error_code))
+        result = answer.results[0].partitions[0]
+        code = ErrorCode(int(result.error_code))
         if code is not ErrorCode.NONE:
-            raise KafkaError(code, found.error_message)
-        return found
+            raise KafkaError(code, result.error_message)
+        return result
 
     async def _make_topic(self, key: ShareKey) -> None:
         """Send FindCoordinator to this broker, which creates the topic of the share state."""

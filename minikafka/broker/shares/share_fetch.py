@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from minikafka.broker.fetch.fetch_targets import FetchTarget, read_target, waiting_bytes
+from minikafka.broker.fetch.fetch_targets import FetchTarget, accumulated_bytes, read_target
 from minikafka.broker.purgatory import Condition, Delayed
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
@@ -41,37 +41,37 @@ class ShareFetchTarget:
         topic_id: TopicId,
         index: int,
         topic: str | None = None,
-        live: SharePartitionRunner | None = None,
+        runner: SharePartitionRunner | None = None,
         error: KafkaError | None = None,
     ) -> None:
         self.topic_id = topic_id
         self.index = index
         self.topic = topic
-        self.live = live
+        self.runner = runner
         self.error = error
 
     @property
-    def place(self) -> tuple[TopicId, int]:
+    def partition_key(self) -> tuple[TopicId, int]:
         """The topic id and partition index."""
         return self.topic_id, self.index
 
-    def refusal(self) -> KafkaError | None:
+    def current_error(self) -> KafkaError | None:
         """Return the error of the partition, or None if records may come."""
-        live = self.live
-        if self.error is not None or live is None:
+        runner = self.runner
+        if self.error is not None or runner is None:
             return self.error
-        if live.dropped:
-            return live.error or KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        if runner.dropped:
+            return runner.error or KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
         return None
 
-    def acquirable(self) -> SharePartition | None:
+    def acquirable_share_partition(self) -> SharePartition | None:
         """Return the share-partition if it may have records for the member now."""
-        live = self.live
-        share = None if live is None else live.refresh()
+        runner = self.runner
+        share = None if runner is None else runner.refresh()
         if share is None:
             return None
-        assert live is not None
-        share.on_log_start(live.partition.log.log_start_offset)
+        assert runner is not None
+        share.on_log_start(runner.partition.log.log_start_offset)
         return share if share.can_acquire else None
 
 
@@ -103,82 +103,90 @@ class ShareFetch(Delayed):
         self._replicas = replicas
         self.answer: Deferred[list[ShareFetchResult]] = Deferred()
 
-    def waits_for(self) -> Iterable[Condition]:
+    def wake_conditions(self) -> Iterable[Condition]:
         """Return the conditions that may bring records: new or released records."""
         for target in self._targets:
-            if target.live is not None:
-                yield target.live.changed
-                yield target.live.partition.high_watermark_moved
+            if target.runner is not None:
+                yield target.runner.changed
+                yield target.runner.partition.high_watermark_moved
 
     def try_complete(self) -> bool:
         """Answer if there are enough records, or if none can come."""
-        if not any(target.refusal() is not None for target in self._targets):
-            size = sum(self._size(target) for target in self._targets)
+        if not any(target.current_error() is not None for target in self._targets):
+            size = sum(self._available_bytes(target) for target in self._targets)
             if size < max(1, self._limits.min_bytes):
                 return False
-        self._give()
+        self._acquire_and_respond()
         return True
 
     def expire(self) -> None:
         """Answer with the records that are available."""
-        self._give()
+        self._acquire_and_respond()
 
-    def _size(self, target: ShareFetchTarget) -> float:
-        """Return how many bytes a partition contributes to min_bytes; see `waiting_bytes`."""
-        share = target.acquirable()
+    def _available_bytes(self, target: ShareFetchTarget) -> float:
+        """Return how many bytes a partition contributes to min_bytes; see `accumulated_bytes`."""
+        share = target.acquirable_share_partition()
         if share is None:
             return 0
-        assert target.live is not None
-        asked = self._asked(target, share)
-        size = self._read(target, asked).size
-        committed_only = target.live.reads_committed
-        return max(size, waiting_bytes(asked, committed_only=committed_only)) if size else 0
+        assert target.runner is not None
+        fetch_target = self._build_fetch_target(target, share)
+        size = self._read(target, fetch_target).size
+        committed_only = target.runner.reads_committed
+        return (
+            max(size, accumulated_bytes(fetch_target, committed_only=committed_only))
+            if size
+            else 0
+        )
 
-    def _asked(self, target: ShareFetchTarget, share: SharePartition) -> FetchTarget:
-        assert target.live is not None
+    def _build_fetch_target(
+        self, target: ShareFetchTarget, share: SharePartition
+    ) -> FetchTarget:
+        assert target.runner is not None
         # Partitions share the limit evenly, as in Kafka.
         room = self._limits.max_bytes // max(1, len(self._targets))
-        asked = FetchPartition(
+        partition = FetchPartition(
             target.index,
             fetch_offset=share.next_fetch_offset(),
-            current_leader_epoch=target.live.leader_epoch,
+            current_leader_epoch=target.runner.leader_epoch,
             max_bytes=room,
         )
-        return FetchTarget(target.topic, target.topic_id, asked)
+        return FetchTarget(target.topic, target.topic_id, partition)
 
-    def _read(self, target: ShareFetchTarget, asked: FetchTarget) -> FetchPartitionResponse:
-        assert target.live is not None
+    def _read(
+        self, target: ShareFetchTarget, fetch_target: FetchTarget
+    ) -> FetchPartitionResponse:
+        assert target.runner is not None
         return read_target(
             self._replicas,
-            asked,
+            fetch_target,
             from_replica=False,
-            committed_only=target.live.reads_committed,
-            max_bytes=asked.max_bytes,
+            committed_only=target.runner.reads_committed,
+            max_bytes=fetch_target.max_bytes,
             at_least_one=True,
         )
 
-    def _give(self) -> None:
-        found: list[ShareFetchResult] = []
+    def _acquire_and_respond(self) -> None:
+        results: list[ShareFetchResult] = []
         left = self._limits.max_records
         for target in self._targets:
-            error = target.refusal()
+            error = target.current_error()
             if error is not None:
-                found.append(ShareFetchResult(target, error))
+                results.append(ShareFetchResult(target, error))
                 continue
-            share = target.acquirable()
+            share = target.acquirable_share_partition()
             if share is None:
                 continue
             gathered = self._acquire(target, share, left)
             left -= sum(last - first + 1 for first, last, _ in gathered.acquired)
-            found.append(gathered)
-        self.answer.set(found)
+            results.append(gathered)
+        self.answer.set(results)
 
     def _acquire(
         self, target: ShareFetchTarget, share: SharePartition, left: int
     ) -> ShareFetchResult:
-        assert target.live is not None
+        assert target.runner is not None
         fetch_offset = share.next_fetch_offset()
-        response = self._read(target, self._asked(target, share))
+        response = self._read(target, self._build_fetch_target(target, share))
         if response.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
             # The log start has moved. The share-partition follows it before the next fetch.
             return ShareFetchResult(target)
@@ -193,9 +201,11 @@ class ShareFetch(Delayed):
             batch_size=self._limits.batch_size,
             now_ms=self._replicas.clock.monotonic_ms(),
             mode=self._limits.mode,
-            aborted=_aborted(batches, target.live) if target.live.reads_committed else (),
+            aborted=_aborted_ranges(batches, target.runner)
+            if target.runner.reads_committed
+            else (),
         )
-        target.live.arm()
+        target.runner.schedule_lock_expiry()
         if not acquired:
             return ShareFetchResult(target)
         first = acquired[0].first
@@ -204,11 +214,11 @@ class ShareFetch(Delayed):
         return ShareFetchResult(target, None, acquired, held)
 
 
-def _aborted(
-    batches: Iterable[Batch], live: SharePartitionRunner
+def _aborted_ranges(
+    batches: Iterable[Batch], runner: SharePartitionRunner
 ) -> list[tuple[Offset, Offset]]:
     """Return the first and last offset of each batch of an aborted transaction."""
-    transactions = live.partition.log.producers.transactions
+    transactions = runner.partition.log.producers.transactions
     return [
         (batch.base_offset, batch.last_offset)
         for batch in batches

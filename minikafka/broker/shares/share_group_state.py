@@ -16,7 +16,7 @@ from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.persister import Persister
-from minikafka.broker.shares.share_sessions import Place
+from minikafka.broker.shares.share_sessions import PartitionKey
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -60,34 +60,41 @@ class ShareGroupState:
             command.group_id, lambda coordinator, now: coordinator.share_heartbeat(command, now)
         )
 
-        def go_on(found: ShareHeartbeatAnswer) -> ShareHeartbeatAnswer:
-            if found.initialize:
-                self._work.spawn(self._begin(command.group_id, found))
-            return found
+        def initialize_if_needed(result: ShareHeartbeatAnswer) -> ShareHeartbeatAnswer:
+            if result.initialize:
+                self._work.spawn(self._initialize_state(command.group_id, result))
+            return result
 
-        return map_deferred(answer, go_on)
+        return map_deferred(answer, initialize_if_needed)
 
     async def _write(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
         return await wait_for(
             self._groups.write(group_id, lambda coordinator, _: decide(coordinator.table))
         )
 
-    async def _begin(self, group_id: str, found: ShareHeartbeatAnswer) -> None:
+    async def _initialize_state(self, group_id: str, result: ShareHeartbeatAnswer) -> None:
         """Create share state, and record the partitions that have it in the group."""
-        asked = {
-            place: self._work.spawn(
-                self._persister.initialize(ShareKey(group_id, *place), found.group_epoch)
+        initializations = {
+            partition_key: self._work.spawn(
+                self._persister.initialize(
+                    ShareKey(group_id, *partition_key), result.group_epoch
+                )
             )
-            for place in partition_pairs(found.initialize)
+            for partition_key in partition_pairs(result.initialize)
         }
-        results = {place: await self._tried(wait_for(each)) for place, each in asked.items()}
-        await self._note(group_id, results)
+        results = {
+            partition_key: await self._await_error(wait_for(pending))
+            for partition_key, pending in initializations.items()
+        }
+        await self._record_initialization(group_id, results)
 
-    async def _note(self, group_id: str, results: Mapping[Place, KafkaError | None]) -> None:
+    async def _record_initialization(
+        self, group_id: str, results: Mapping[PartitionKey, KafkaError | None]
+    ) -> None:
         """Record the partitions that have their share state now, then those that failed."""
         for ok in (True, False):
             done = partitions_from_pairs(
-                each for each, error in results.items() if (error is None) is ok
+                partition for partition, error in results.items() if (error is None) is ok
             )
             begun = partial(end_state_initialization, group_id=group_id, partitions=done, ok=ok)
             if done:
@@ -96,23 +103,25 @@ class ShareGroupState:
                     await self._write(group_id, begun)
 
     async def reset_offsets(
-        self, group_id: str, offsets: Mapping[Place, Offset]
-    ) -> dict[Place, KafkaError | None]:
+        self, group_id: str, offsets: Mapping[PartitionKey, Offset]
+    ) -> dict[PartitionKey, KafkaError | None]:
         """Reset share-partitions of a group without members to these offsets.
 
         Raises:
             KafkaError: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP; and as
                 `GroupCoordinatorRunner.write`.
         """
-        places = partitions_from_pairs(offsets)
+        partition_keys = partitions_from_pairs(offsets)
         epoch = await self._write(
-            group_id, lambda table: begin_alter_offsets(table, group_id, places)
+            group_id, lambda table: begin_alter_offsets(table, group_id, partition_keys)
         )
-        results: dict[Place, KafkaError | None] = {}
-        for place, offset in offsets.items():
-            key = ShareKey(group_id, *place)
-            results[place] = await self._tried(self._persister.initialize(key, epoch, offset))
-        await self._note(group_id, results)
+        results: dict[PartitionKey, KafkaError | None] = {}
+        for partition_key, offset in offsets.items():
+            key = ShareKey(group_id, *partition_key)
+            results[partition_key] = await self._await_error(
+                self._persister.initialize(key, epoch, offset)
+            )
+        await self._record_initialization(group_id, results)
         return results
 
     async def delete_topics(
@@ -126,24 +135,24 @@ class ShareGroupState:
         Returns:
             The topics that had share state, each with its error or None.
         """
-        found = await self._write(
+        partitions = await self._write(
             group_id, lambda table: begin_deletion(table, group_id, topic_ids)
         )
         results: dict[TopicId, KafkaError | None] = {}
-        for topic_id, numbers in found.items():
+        for topic_id, numbers in partitions.items():
             results[topic_id] = None
             for number in numbers:
                 key = ShareKey(group_id, topic_id, number)
-                refused = await self._tried(self._persister.delete(key))
+                refused = await self._await_error(self._persister.delete(key))
                 results[topic_id] = results[topic_id] or refused
         gone = [topic_id for topic_id, error in results.items() if error is None]
         if gone:
             await self._write(group_id, lambda table: end_deletion(table, group_id, gone))
         return results
 
-    async def _tried(self, asked: Awaitable[None]) -> KafkaError | None:
+    async def _await_error(self, operation: Awaitable[None]) -> KafkaError | None:
         try:
-            await asked
+            await operation
         except KafkaError as error:
             return error
         return None
@@ -155,7 +164,7 @@ class ShareGroupState:
             group = coordinator.table.shares.get(group_id)
             return NO_PARTITIONS if group is None else group.state.initialized
 
-        return self._groups.of(group_id).read(query)
+        return self._groups.runner_for(group_id).read(query)
 
     async def delete_state(self, group_id: str) -> None:
         """Delete all share state of a group without members, before the group is deleted.
@@ -163,10 +172,12 @@ class ShareGroupState:
         Raises:
             KafkaError: as `Persister.delete`, and NOT_COORDINATOR.
         """
-        found = self._groups.of(group_id).read(
+        partitions = self._groups.runner_for(group_id).read(
             lambda coordinator: state_to_delete(coordinator.table, group_id)
         )
-        for place in partition_pairs(found):
-            error = await self._tried(self._persister.delete(ShareKey(group_id, *place)))
+        for partition_key in partition_pairs(partitions):
+            error = await self._await_error(
+                self._persister.delete(ShareKey(group_id, *partition_key))
+            )
             if error is not None and error.code is not ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 raise error

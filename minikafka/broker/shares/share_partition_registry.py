@@ -32,43 +32,43 @@ class SharePartitionRegistry:
         config = services.config
         self.sessions = ShareSessions(config.get_int("group.share.max.share.sessions"))
         self._dead_letters = DeadLetters(services)
-        self._live: dict[ShareKey, SharePartitionRunner] = {}
+        self._runners: dict[ShareKey, SharePartitionRunner] = {}
         self._ending: dict[ShareKey, SharePartitionRunner] = {}
 
     def find(self, key: ShareKey) -> SharePartitionRunner | None:
         """Return a share-partition, or None if no member reads it here."""
-        return self._live.get(key)
+        return self._runners.get(key)
 
     def open(self, key: ShareKey, topic: str) -> SharePartitionRunner:
         """Return a share-partition; start to load it on first use.
 
         Raises:
-            KafkaError: as `ReplicaManager.leading`.
+            KafkaError: as `ReplicaManager.get_leader_partition`.
         """
-        partition = self._replicas.leading(topic, key.partition)
-        live = self._live.get(key)
-        if live is None:
+        partition = self._replicas.get_leader_partition(topic, key.partition)
+        runner = self._runners.get(key)
+        if runner is None:
             former = self._ending.pop(key, None)
-            live = SharePartitionRunner(
+            runner = SharePartitionRunner(
                 self._services,
                 self._persister,
                 key,
                 partition,
                 self._dead_letters,
-                self._forget,
+                self._on_runner_dropped,
                 former,
             )
-            self._live[key] = live
-            self._services.work.spawn(live.load())
-        return live
+            self._runners[key] = runner
+            self._services.work.spawn(runner.load())
+        return runner
 
-    def _forget(self, live: SharePartitionRunner) -> None:
-        if self._live.get(live.key) is live:
-            del self._live[live.key]
-        if live.is_writing:
-            self._ending[live.key] = live
-        elif self._ending.get(live.key) is live:
-            del self._ending[live.key]
+    def _on_runner_dropped(self, runner: SharePartitionRunner) -> None:
+        if self._runners.get(runner.key) is runner:
+            del self._runners[runner.key]
+        if runner.is_writing:
+            self._ending[runner.key] = runner
+        elif self._ending.get(runner.key) is runner:
+            del self._ending[runner.key]
 
     # --- members ---------------------------------------------------------------------------
 
@@ -80,10 +80,10 @@ class SharePartitionRegistry:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION if no member reads the share-partition here.
         """
-        live = self._live.get(key)
-        if live is None:
+        runner = self._runners.get(key)
+        if runner is None:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, _NOT_HERE)
-        return live.acknowledge(member_id, batches)
+        return runner.acknowledge(member_id, batches)
 
     # --- sessions --------------------------------------------------------------------------
 
@@ -91,7 +91,7 @@ class SharePartitionRegistry:
         """End a member's session and release its records."""
         session = self.sessions.remove(key)
         if session is not None:
-            self._release(session)
+            self._release_records(session)
 
     def on_disconnect(self, connection_id: int) -> None:
         """End the sessions of a closed connection.
@@ -99,31 +99,35 @@ class SharePartitionRegistry:
         A group without sessions loses its share-partitions here, after the release of the records
         is stored. So if a record crashes its consumer, that delivery still counts.
         """
-        for session_key in self.sessions.disconnected(connection_id):
+        for session_key in self.sessions.pop_keys_of_connection(connection_id):
             self.end_session(session_key)
             group_id = session_key.group_id
             if not self.sessions.has_group(group_id):
-                for live in [
-                    each for each in self._live.values() if each.key.group_id == group_id
-                ]:
-                    live.retire()
+                runners = [
+                    runner
+                    for runner in self._runners.values()
+                    if runner.key.group_id == group_id
+                ]
+                for runner in runners:
+                    runner.retire()
 
-    def _release(self, session: ShareSession) -> None:
+    def _release_records(self, session: ShareSession) -> None:
         group_id, member_id = session.key
-        for topic_id, index in session.places:
-            live = self._live.get(ShareKey(group_id, topic_id, index))
-            if live is not None:
+        for topic_id, index in session.partition_keys:
+            runner = self._runners.get(ShareKey(group_id, topic_id, index))
+            if runner is not None:
                 # If the write fails, the locks expire.
-                live.release(member_id)
+                runner.release(member_id)
 
     # --- changes of role ---------------------------------------------------------------------
 
     def on_role(self, partition: Partition) -> None:
         """Drop the share-partitions of a partition whose leader epoch has changed."""
         leader = partition.leader
-        for live in [each for each in self._live.values() if each.partition is partition]:
-            if leader is None or leader.leader_epoch != live.leader_epoch:
-                live.drop()
+        runners = [runner for runner in self._runners.values() if runner.partition is partition]
+        for runner in runners:
+            if leader is None or leader.leader_epoch != runner.leader_epoch:
+                runner.drop()
 
 
 _NOT_HERE = "This server does not host this topic-partition."

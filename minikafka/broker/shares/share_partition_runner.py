@@ -43,7 +43,7 @@ _AWAY = (
 _AS_THEY_ARE = (ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 
-def _shown(error: KafkaError) -> KafkaError:
+def _error_for_member(error: KafkaError) -> KafkaError:
     """Return the member's error for an error of the share coordinator."""
     if error.code in _FENCED:
         return KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER, error.message)
@@ -54,7 +54,7 @@ def _shown(error: KafkaError) -> KafkaError:
     return KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, error.message)
 
 
-def _is_over(former: SharePartitionRunner) -> bool:
+def _has_finished_writing(former: SharePartitionRunner) -> bool:
     return not former.is_writing
 
 
@@ -130,19 +130,19 @@ class SharePartitionRunner:
         while former is not None and former.is_writing:
             services = self._services
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
-            is_over = partial(_is_over, former)
+            is_over = partial(_has_finished_writing, former)
             await wait_for(services.purgatory.wait(is_over, [former.changed], deadline_ms))
         self._former = None
         if self.dropped:
-            self._end()
+            self._unblock_successor()
         else:
-            await self._begin()
+            await self._read_state()
 
-    async def _begin(self) -> None:
+    async def _read_state(self) -> None:
         try:
             stored = await self._persister.read(self.key, self.leader_epoch)
         except KafkaError as error:
-            self.error = _shown(error)
+            self.error = _error_for_member(error)
             self.drop()
             return
         if self.dropped:
@@ -150,7 +150,7 @@ class SharePartitionRunner:
         self._state_epoch = stored.state_epoch
         start_offset = self._start_offset(stored)
         self.share = SharePartition(start_offset, stored.batches, self._limits())
-        self._bury(self.share.take_dead_letters())
+        self._send_to_dead_letter_topic(self.share.take_dead_letters())
         self.changed.wake()
 
     def _limits(self) -> ShareLimits:
@@ -181,8 +181,8 @@ class SharePartitionRunner:
         if ago_ms is None:
             return log.high_watermark
         since_ms = services.clock.wall_ms() - ago_ms
-        found = offset_for_timestamp(log, since_ms, log.high_watermark)
-        return log.high_watermark if found is None else found.offset
+        timestamp_offset = offset_for_timestamp(log, since_ms, log.high_watermark)
+        return log.high_watermark if timestamp_offset is None else timestamp_offset.offset
 
     def retire(self) -> None:
         """Stop delivery but store earlier decisions; the group has no sessions here."""
@@ -213,7 +213,7 @@ class SharePartitionRunner:
         """True if a write of this runner or of the former one is in flight, even after `drop`."""
         return self._writing or (self._former is not None and self._former.is_writing)
 
-    def _end(self) -> None:
+    def _unblock_successor(self) -> None:
         """Let the next runner start, because this runner sends nothing more."""
         self._on_dropped(self)
         self.changed.wake()
@@ -240,15 +240,17 @@ class SharePartitionRunner:
             raise KafkaError(ErrorCode.INVALID_RECORD_STATE)
         now_ms = self._services.clock.monotonic_ms()
         transition = share.acknowledge(member_id, batches, now_ms)
-        self.arm()
-        return self._settle(transition)
+        self.schedule_lock_expiry()
+        return self._persist_transition(transition)
 
     def release(self, member_id: str) -> Deferred[None]:
         """Release the records of a member whose session ends."""
         share = self.refresh()
-        return self._settle(Transition() if share is None else share.release(member_id))
+        return self._persist_transition(
+            Transition() if share is None else share.release(member_id)
+        )
 
-    def _settle(self, transition: Transition) -> Deferred[None]:
+    def _persist_transition(self, transition: Transition) -> Deferred[None]:
         write = _Write(transition.batches, transition)
         if transition.batches:
             self._enqueue(write)
@@ -284,56 +286,56 @@ class SharePartitionRunner:
                 )
             except KafkaError as refusal:
                 error = refusal
-            self._written(writes, error)
+            self._on_written(writes, error)
         self._writing = False
         if self.dropped:
-            self._end()
+            self._unblock_successor()
         elif self._retired:
             self.drop()
 
-    def _written(self, writes: Sequence[_Write], error: KafkaError | None) -> None:
+    def _on_written(self, writes: Sequence[_Write], error: KafkaError | None) -> None:
         assert self.share is not None
         for write in writes:
             if write.transition is not None:
                 self.share.complete_transition(write.transition, ok=error is None)
-                self._bury(self.share.take_dead_letters())
+                self._send_to_dead_letter_topic(self.share.take_dead_letters())
             else:
                 self.share.advance_start_offset()
-                self._bury(write.dead)
+                self._send_to_dead_letter_topic(write.dead)
             if error is None:
                 write.answer.set(None)
             else:
-                write.answer.fail(_shown(error))
+                write.answer.fail(_error_for_member(error))
         if error is not None and (error.code in _FENCED or error.code in _AS_THEY_ARE):
             self.drop()
             return
         if not (self.dropped or self._retired):
-            self.arm()
+            self.schedule_lock_expiry()
         self.changed.wake()
 
     # --- the dead-letter topic --------------------------------------------------------------
 
-    def _bury(self, dead: Iterable[DeadRecords]) -> None:
+    def _send_to_dead_letter_topic(self, dead: Iterable[DeadRecords]) -> None:
         """Write records to the dead-letter topic, then archive them.
 
         If this broker loses its role, the next leader writes them: they are still ARCHIVING.
         """
-        for each in dead:
-            self._services.work.spawn(self._bury_one(each))
+        for records in dead:
+            self._services.work.spawn(self._write_and_archive(records))
 
-    async def _bury_one(self, dead: DeadRecords) -> None:
+    async def _write_and_archive(self, dead: DeadRecords) -> None:
         await self._dead_letters.write(self.key, self.partition, dead)
         if self.share is not None and not self.dropped:
             self._enqueue(_Write(self.share.archive_dead_letters(dead)))
 
     # --- time ------------------------------------------------------------------------------
 
-    def arm(self) -> None:
+    def schedule_lock_expiry(self) -> None:
         """Set the alarm for the next lock that ends."""
         deadline_ms = None if self.share is None else self.share.next_deadline_ms()
-        self._lock = self._services.purgatory.rearm(self._lock, deadline_ms, self._expire)
+        self._lock = self._services.purgatory.rearm(self._lock, deadline_ms, self._expire_locks)
 
-    def _expire(self) -> None:
+    def _expire_locks(self) -> None:
         share = self.refresh()
         if share is None:
             return
@@ -341,4 +343,4 @@ class SharePartitionRunner:
         if batches:
             self._enqueue(_Write(batches, dead=share.take_dead_letters()))
             self.changed.wake()
-        self.arm()
+        self.schedule_lock_expiry()

@@ -14,7 +14,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, next_epoch
 
-Place = tuple[TopicId, int]
+PartitionKey = tuple[TopicId, int]
 """Topic id and partition index."""
 
 
@@ -30,30 +30,34 @@ class ShareSession:
 
     Attributes:
         epoch: the session epoch of the next request.
-        places: the partitions; those that had records last are at the end. The value is True if
+        partition_keys: the partitions; those that had records last are at the end. The value is True if
             the next response must name the partition.
     """
 
-    def __init__(self, key: SessionKey, places: Iterable[Place]) -> None:
+    def __init__(self, key: SessionKey, partition_keys: Iterable[PartitionKey]) -> None:
         self.key = key
         self.epoch = next_epoch(INITIAL_EPOCH)
-        self.places = dict.fromkeys(places, False)
+        self.partition_keys = dict.fromkeys(partition_keys, False)
 
-    def go_on(self, added: Iterable[Place], forgotten: Iterable[Place]) -> None:
+    def update_partitions(
+        self, added: Iterable[PartitionKey], forgotten: Iterable[PartitionKey]
+    ) -> None:
         """Apply the changes of the next request."""
-        for place in added:
-            self.places.setdefault(place, True)
-        for place in forgotten:
-            self.places.pop(place, None)
+        for partition_key in added:
+            self.partition_keys.setdefault(partition_key, True)
+        for partition_key in forgotten:
+            self.partition_keys.pop(partition_key, None)
 
-    def includes(self, place: Place, *, has_records: bool, has_error: bool) -> bool:
+    def should_include(
+        self, partition_key: PartitionKey, *, has_records: bool, has_error: bool
+    ) -> bool:
         """Return whether a response names a partition, and update the session."""
-        owed = self.places.get(place, False)
-        if place in self.places:
+        owed = self.partition_keys.get(partition_key, False)
+        if partition_key in self.partition_keys:
             if has_records:
                 # Move the partition behind the partitions that had no records.
-                del self.places[place]
-            self.places[place] = has_error
+                del self.partition_keys[partition_key]
+            self.partition_keys[partition_key] = has_error
         return owed or has_records or has_error
 
 
@@ -73,7 +77,7 @@ class ShareSessions:
         return len(self._sessions)
 
     def begin(
-        self, key: SessionKey, places: Iterable[Place], connection_id: int
+        self, key: SessionKey, partition_keys: Iterable[PartitionKey], connection_id: int
     ) -> ShareSession:
         """Return a new session, which replaces the member's former one.
 
@@ -89,7 +93,7 @@ class ShareSessions:
                 ErrorCode.SHARE_SESSION_LIMIT_REACHED,
                 "The limit of share sessions has been reached.",
             )
-        session = self._sessions[key] = ShareSession(key, places)
+        session = self._sessions[key] = ShareSession(key, partition_keys)
         self._connections.setdefault(connection_id, {})[key] = None
         return session
 
@@ -117,7 +121,7 @@ class ShareSessions:
         """Remove a session; return it, or None if it does not exist."""
         return self._sessions.pop(key, None)
 
-    def disconnected(self, connection_id: int) -> tuple[SessionKey, ...]:
+    def pop_keys_of_connection(self, connection_id: int) -> tuple[SessionKey, ...]:
         """Return the owners of all sessions that began on a closed connection, even ended ones."""
         return tuple(self._connections.pop(connection_id, ()))
 

@@ -18,7 +18,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from minikafka.broker.apis.dispatch import as_object
+from minikafka.broker.apis.dispatch import to_response_object
 from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
@@ -429,7 +429,7 @@ class _Trial:
             for topic in answer.request.topics:
                 self._recorder.fetched_from(self._recorder.topic_of(topic))
         elif answer.api_key in OFFSET_APIS:
-            response = as_object(answer.api_key, answer.version, answer.response)
+            response = to_response_object(answer.api_key, answer.version, answer.response)
             self._recorder.offsets_answered(answer.api_key, answer.request, response)
 
     def _is_ready_for_input(self) -> bool:

@@ -161,10 +161,12 @@ class Node:
             None if listener is None else partial(self._on_connection_made, listener.name),
         )
         if listener is not None and self._traffic is not None:
-            server.on_refused = partial(self._traffic.refused, self.node_id)
+            server.on_refused = partial(self._traffic.record_refusal, self.node_id)
         if listener is not None and self._connections is not None:
-            server.on_accepted = partial(self._connections.opened, self.node_id, listener.name)
-            server.on_gone = self._connections.closed
+            server.on_accepted = partial(
+                self._connections.on_opened, self.node_id, listener.name
+            )
+            server.on_gone = self._connections.on_closed
         return server
 
     def _on_connection_made(self, listener: str, connection: Connection) -> None:

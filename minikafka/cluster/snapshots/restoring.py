@@ -412,7 +412,7 @@ class Snapshots:
         await self._waits.wait_until(lambda: not any(runner.loading for runner in runners))
         for runner in runners:
             await wait_for(runner.end_sessions({*members}))
-            runner.end_on_newcomer({*self._provisional}, members)
+            runner.evict_when_new_member_joins({*self._provisional}, members)
 
     def _group_runners(self) -> list[GroupCoordinatorRunner]:
         return [

@@ -123,7 +123,9 @@ class ClusterClock:
             skipped_ms = 0
             for step in range(1, STEPS_MAX + 1):
                 for node in self._nodes.values():
-                    node.broker.groups.skip(total_ms - skipped_ms, first=step == 1)
+                    node.broker.groups.prepare_clock_advance(
+                        total_ms - skipped_ms, first=step == 1
+                    )
                 least_ms = math.ceil(total_ms * GROWTH ** (step - STEPS_MAX)) - skipped_ms
                 step_ms = min(
                     total_ms - skipped_ms, max(1, least_ms, self._ms_until_next_deadline())

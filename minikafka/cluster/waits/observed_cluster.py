@@ -95,7 +95,7 @@ class ObservedCluster:
             in nodes[listed.coordinator].broker.groups.connected
             for partition in member.partitions
         )
-        runner = nodes[group.coordinator].broker.groups.of(group.name)
+        runner = nodes[group.coordinator].broker.groups.runner_for(group.name)
         changed_ms = runner.changed_ms.get(name, -1)
         is_share = group.kind == "share"
         committed = {} if is_share else committed_offsets(source, group.coordinator, name)

@@ -29,7 +29,7 @@ def _looks_up_offsets_alone(
     return (epoch if known >= 0 else known), end
 
 
-@wrapping(ReplicaManager, "leading")
+@wrapping(ReplicaManager, "get_leader_partition")
 def _serves_any_epoch(
     real: Any, self: Any, topic: str, index: int, epoch: int = -1, **kw: Any
 ) -> Any:
@@ -46,7 +46,7 @@ def _serves_any_epoch_in_sessions(
     return real(replicas, target, from_replica=from_replica)
 
 
-@wrapping(ReplicaFetcher, "_on_partition")
+@wrapping(ReplicaFetcher, "_apply_partition_response")
 def _believes_before_truncating(real: Any, self: Any, followed: Any, result: Any) -> Any:
     follower = followed.partition.follower
     if follower is not None and result.diverging_epoch is not None and not result.error_code:

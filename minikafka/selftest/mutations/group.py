@@ -135,7 +135,7 @@ def _believes_before_writing(real: Any, self: Any, decision: Any, answer: Any) -
     real(self, decision, answer)
 
 
-@wrapping(GroupCoordinatorRunner, "_wait")
+@wrapping(GroupCoordinatorRunner, "_wait_for_commit")
 def answers_before_committing(
     real: Any, self: Any, decision: Any, end_offset: int, answer: Any
 ) -> None:

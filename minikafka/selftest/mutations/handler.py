@@ -19,7 +19,7 @@ _FETCHES_PER_ERROR = 20
 
 
 def _fails_some_fetches() -> list[Patch]:
-    real = k01_fetch._targets
+    real = k01_fetch._resolve_targets
     count = 0
 
     def targets(request: Any, *more: Any) -> Any:
@@ -29,7 +29,7 @@ def _fails_some_fetches() -> list[Patch]:
             raise KeyError(request.session_id)
         return real(request, *more)
 
-    return [(k01_fetch, "_targets", targets)]
+    return [(k01_fetch, "_resolve_targets", targets)]
 
 
 @wrapping(ClassicGroup, "check_member")
@@ -45,11 +45,11 @@ def _looks_up_groups_without_offsets() -> list[Patch]:
     return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
 
 
-@wrapping(k27_write_txn_markers, "_check_late")
+@wrapping(k27_write_txn_markers, "_reject_late_marker")
 def _looks_up_silent_producers(
     real: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
 ) -> None:
-    log = broker.replicas.leading(*topic_partition).log
+    log = broker.replicas.get_leader_partition(*topic_partition).log
     log.producers.entries[producer[0]]
     real(broker, topic_partition, producer)
 

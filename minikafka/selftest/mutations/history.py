@@ -78,13 +78,13 @@ def _keeps_the_first_start_time(real: Any, self: Any, *arguments: Any) -> Any:
     return replace(after, start_timestamp_ms=self.start_timestamp_ms) if has_begun else after
 
 
-@wrapping(GroupCoordinatorRunner, "_read")
+@wrapping(GroupCoordinatorRunner, "_decode_batch")
 def _loads_no_tombstones(real: Any, self: Any, batch: Any) -> list[Any]:
     records = real(self, batch)
     return [each for each in records if not isinstance(each, GroupMetadata) or each.value]
 
 
-@wrapping(k02_list_offsets, "_by_timestamp")
+@wrapping(k02_list_offsets, "_find_by_timestamp")
 def _skips_the_exact_time(real: Any, log: Any, timestamp: int) -> Any:
     return real(log, timestamp + 1 if timestamp > 0 else timestamp)
 

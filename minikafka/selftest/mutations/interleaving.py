@@ -56,7 +56,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "verified-once": transactional(
         "a leader appends a verified batch although its transaction has ended meanwhile",
         ("T5", "T3", "L6"),
-        returning(Unverified, "check", None),
+        returning(Unverified, "check_not_ended", None),
         ("awkward_producer", "application_pause"),
         ancestor="KIP-890",
     ),
@@ -77,7 +77,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "late-marker-ends-next": transactional(
         "a marker that arrives late ends the next transaction of its producer",
         ("T2", "T3", "T5", "read-committed", "atomicity"),
-        returning(k27_write_txn_markers, "_check_late", None),
+        returning(k27_write_txn_markers, "_reject_late_marker", None),
         ("late_marker",),
         ancestor="KIP-890",
     ),

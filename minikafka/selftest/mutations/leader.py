@@ -70,7 +70,7 @@ def _writes_under_min_isr(
     return real(self, batch, 1, now_timestamp_ms, *origin)
 
 
-@wrapping(IsrChanges, "consider")
+@wrapping(IsrChanges, "maybe_request_change")
 def _shrinks_by_itself(real: Any, self: Any, partition: Any) -> None:
     real(self, partition)
     leader = partition.leader
@@ -150,7 +150,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M16": Mutation(
         "the leader responds to acks=all when it has appended the batch",
         ("R11",),
-        returning(k00_produce._Awaited, "is_complete", True),
+        returning(k00_produce._PendingAck, "is_complete", True),
         ancestor="definition of acks=all",
         tier=1,
     ),

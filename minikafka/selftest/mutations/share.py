@@ -25,7 +25,7 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-@wrapping(SharePartitionRunner, "_settle")
+@wrapping(SharePartitionRunner, "_persist_transition")
 def _answers_before_writing(real: Any, self: Any, transition: Any) -> Any:
     real(self, transition)
     answer: Deferred[None] = Deferred()
@@ -118,7 +118,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-kept": _shares(
         "records of a member that ends its session stay locked until the lock times out",
         ("G12",),
-        returning(SharePartitionRegistry, "_release", None),
+        returning(SharePartitionRegistry, "_release_records", None),
     ),
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
@@ -145,7 +145,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",
         ("L10",),
-        returning(SharePartitionRunner, "arm", None),
+        returning(SharePartitionRunner, "schedule_lock_expiry", None),
         ("member_kill",),
     ),
 }

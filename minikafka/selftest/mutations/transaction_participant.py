@@ -57,7 +57,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M56": transactional(
         "a leader appends a batch that arrives after the end of its transaction",
         ("T5", "L6"),
-        returning(produce_transactions, "unverified", None, k28_txn_offset_commit),
+        returning(produce_transactions, "transaction_to_verify", None, k28_txn_offset_commit),
         ("application_pause", "kill"),
         ancestor="KAFKA-14402, KIP-890",
         tier=1,

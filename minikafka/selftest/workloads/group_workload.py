@@ -365,7 +365,7 @@ class GroupWorkload:
             leader = model.leader(TopicPartition(OFFSETS_TOPIC, index))
             if leader is broker:
                 try:
-                    return broker.groups.of(group_id)
+                    return broker.groups.runner_for(group_id)
                 except MinikafkaError:
                     return None
         return None

@@ -44,7 +44,7 @@ async def test_requests_are_served_between_the_steps_of_periodic_work() -> None:
             yield
         loop.call_soon(all_done.set)
 
-    work.every("check", 1_000_000, check, 0)
+    work.run_periodically("check", 1_000_000, check, 0)
     await all_done.wait()
     assert done == ["step 0", "request", "step 1", "request", "step 2", "request"]
     await work.stop()

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from minikafka.broker.envelope import (
-    enclosed_response,
-    opened_response,
     unwrap_request,
+    unwrap_response,
     wrap_request,
+    wrap_response,
 )
 from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -29,15 +29,15 @@ def test_envelope_round_trips_request_response_and_principal() -> None:
         client,
     )
     response = build_response(key, version, {"responses": [{"name": "t", "error_code": 29}]})
-    envelope = build_response(ApiKey.ENVELOPE, 0, enclosed_response(key, version, response))
-    assert opened_response(key, version, envelope) == response
+    envelope = build_response(ApiKey.ENVELOPE, 0, wrap_response(key, version, response))
+    assert unwrap_response(key, version, envelope) == response
 
 
 def test_error_of_the_envelope_is_raised() -> None:
     """The client gets it in the response to its own request."""
     shape = {"response_data": None, "error_code": ErrorCode.UNSUPPORTED_VERSION}
     with pytest.raises(KafkaError) as raised:
-        opened_response(ApiKey.DELETE_TOPICS, 6, build_response(ApiKey.ENVELOPE, 0, shape))
+        unwrap_response(ApiKey.DELETE_TOPICS, 6, build_response(ApiKey.ENVELOPE, 0, shape))
     assert raised.value.code == ErrorCode.UNSUPPORTED_VERSION
 
 

@@ -50,7 +50,7 @@ def is_loopback(host: str) -> bool:
     """Return True if only this machine can connect to the address."""
     if host.lower() in ("localhost", "127.0.0.1"):
         return True
-    address = _address(host)
+    address = _parse_ip_address(host)
     return address is not None and address.is_loopback
 
 
@@ -78,7 +78,7 @@ class Admission(Struct, frozen=True):
             HttpError: 401 or 403.
         """
         host = headers.get("Host", "")
-        if not self._is_ours(host):
+        if not self._is_allowed_host(host):
             message = (
                 "the Host header must be localhost, an IP address or a name that the server "
                 "allows: minikafka up --http-allowed-host NAME, or hosts= in Python"
@@ -102,16 +102,16 @@ class Admission(Struct, frozen=True):
                     {"WWW-Authenticate": "Bearer"},
                 )
 
-    def _is_ours(self, host: str) -> bool:
-        name = _name_of(host)
+    def _is_allowed_host(self, host: str) -> bool:
+        name = _parse_host_name(host)
         if name is None:
             return False
-        if name == "localhost" or name in (each.lower() for each in self.hosts):
+        if name == "localhost" or name in (allowed.lower() for allowed in self.hosts):
             return True
-        return _address(name) is not None
+        return _parse_ip_address(name) is not None
 
 
-def _address(name: str) -> IPv4Address | IPv6Address | None:
+def _parse_ip_address(name: str) -> IPv4Address | IPv6Address | None:
     import ipaddress
 
     try:
@@ -120,7 +120,7 @@ def _address(name: str) -> IPv4Address | IPv6Address | None:
         return None
 
 
-def _name_of(host: str) -> str | None:
+def _parse_host_name(host: str) -> str | None:
     """Return the host name in a Host header, or None if the header is invalid."""
     from urllib.parse import urlsplit
 
@@ -158,13 +158,13 @@ def negotiate_type(accept: str | None, offered: Sequence[str]) -> str | None:
         ((accept or "").strip() or "*/*").split(",")[:_RANGES_MAX]
     ):
         name, *parameters = (part.strip().lower() for part in entry.split(";"))
-        ranks.setdefault("*" if name in _ANY else name, (_quality(parameters), -position))
+        ranks.setdefault("*" if name in _ANY else name, (_parse_q_value(parameters), -position))
     ranked = {name: ranks.get(name, ranks.get("*", (0.0, 0))) for name in offered}
     best = max(ranked, key=ranked.__getitem__)
     return best if ranked[best][0] > 0 else None
 
 
-def _quality(parameters: list[str]) -> float:
+def _parse_q_value(parameters: list[str]) -> float:
     for parameter in parameters:
         name, _, value = parameter.partition("=")
         if name.strip() == "q":

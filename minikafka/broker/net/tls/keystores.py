@@ -52,19 +52,19 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
     if key and location:
         raise ConfigError("Both SSL key store location and separate private key are specified.")
     if key and chain:
-        pem = _keys(key, "ssl.keystore.key") + _certificates(
+        pem = _extract_private_key(key, "ssl.keystore.key") + _extract_certificates(
             chain, "ssl.keystore.certificate.chain"
         )
         return KeyStore(pem.encode(), key_password)
     if not location:
         return None
-    data = _read("ssl.keystore.location", location)
+    data = _read_store_file("ssl.keystore.location", location)
     text = _pem_text(data)
     if text is not None:
-        pem = _keys(text, location) + _certificates(text, location)
+        pem = _extract_private_key(text, location) + _extract_certificates(text, location)
         return KeyStore(pem.encode(), key_password)
-    found = _pkcs12(location, data, configs, "ssl.keystore.password")
-    if found.key is None or found.cert is None:
+    store = _load_pkcs12(location, data, configs, "ssl.keystore.password")
+    if store.key is None or store.cert is None:
         raise ConfigError(f"{location} has no private key with a certificate")
     if key_password and key_password != configs.text("ssl.keystore.password"):
         raise ConfigError(
@@ -77,9 +77,9 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
         PrivateFormat,
     )
 
-    private = found.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    certificates = [found.cert, *found.additional_certs]
-    chain_pem = b"".join(each.certificate.public_bytes(Encoding.PEM) for each in certificates)
+    private = store.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    certificates = [store.cert, *store.additional_certs]
+    chain_pem = b"".join(entry.certificate.public_bytes(Encoding.PEM) for entry in certificates)
     return KeyStore(private + chain_pem, None)
 
 
@@ -96,19 +96,19 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
             "Both SSL trust store location and separate trust certificates are specified."
         )
     if text:
-        return _trusted(text, "ssl.truststore.certificates")
+        return _extract_trusted_certificates(text, "ssl.truststore.certificates")
     if not location:
         return None
-    data = _read("ssl.truststore.location", location)
+    data = _read_store_file("ssl.truststore.location", location)
     text = _pem_text(data)
     if text is not None:
-        return _trusted(text, location)
-    found = _pkcs12(location, data, configs, "ssl.truststore.password")
+        return _extract_trusted_certificates(text, location)
+    store = _load_pkcs12(location, data, configs, "ssl.truststore.password")
     from cryptography.hazmat.primitives.serialization import Encoding
 
-    certificates = [*([found.cert] if found.cert else []), *found.additional_certs]
+    certificates = [*([store.cert] if store.cert else []), *store.additional_certs]
     return b"".join(
-        each.certificate.public_bytes(Encoding.PEM) for each in certificates
+        entry.certificate.public_bytes(Encoding.PEM) for entry in certificates
     ).decode()
 
 
@@ -121,39 +121,39 @@ def _pem_text(data: bytes) -> str | None:
     return text if "-BEGIN" in text or "-END" in text else None
 
 
-def _keys(text: str, source: str) -> str:
+def _extract_private_key(text: str, source: str) -> str:
     keys = [
-        each.text for each in pem_blocks(text, source) if each.label.endswith("PRIVATE KEY")
+        block.text for block in pem_blocks(text, source) if block.label.endswith("PRIVATE KEY")
     ]
     if len(keys) > 1:
         raise ConfigError(f"{source}: Expected one private key, but found {len(keys)}")
     return "".join(keys)
 
 
-def _certificates(text: str, source: str) -> str:
+def _extract_certificates(text: str, source: str) -> str:
     return "".join(
-        each.text for each in pem_blocks(text, source) if each.label in _CERTIFICATES
+        block.text for block in pem_blocks(text, source) if block.label in _CERTIFICATES
     )
 
 
-def _trusted(text: str, source: str) -> str:
-    found = _certificates(text, source)
-    if not found:
+def _extract_trusted_certificates(text: str, source: str) -> str:
+    certificates = _extract_certificates(text, source)
+    if not certificates:
         raise ConfigError(
             f"the truststore cannot be used: {source} has no block -----BEGIN CERTIFICATE-----"
         )
     # OpenSSL reads no such block from memory, and ignores the data after the certificate.
-    return found.replace("TRUSTED CERTIFICATE", "CERTIFICATE")
+    return certificates.replace("TRUSTED CERTIFICATE", "CERTIFICATE")
 
 
-def _read(name: str, location: str) -> bytes:
+def _read_store_file(name: str, location: str) -> bytes:
     try:
         return Path(location.strip()).read_bytes()
     except OSError as error:
         raise ConfigError(f"cannot read {name}={location}: {error.strerror}") from error
 
 
-def _pkcs12(
+def _load_pkcs12(
     location: str, data: bytes, configs: ListenerConfigs, password_name: str
 ) -> PKCS12KeyAndCertificates:
     if data.startswith(_JKS):

@@ -49,11 +49,11 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
             "`listeners` out and use security='ssl'"
         )
     load_key(context, keystore)
-    wanted = _CLIENT_AUTH[configs.client_auth(protocol)]
+    verify_mode = _CLIENT_AUTH[configs.client_auth(protocol)]
     trusted = read_truststore(configs)
-    if wanted is not ssl.CERT_NONE or trusted is not None:
+    if verify_mode is not ssl.CERT_NONE or trusted is not None:
         load_trusted(context, trusted, ssl.Purpose.CLIENT_AUTH)
-    context.verify_mode = wanted
+    context.verify_mode = verify_mode
     return context
 
 
@@ -73,8 +73,8 @@ def _limit_suites(context: ssl.SSLContext, suites: tuple[str, ...]) -> None:
     """Offer these suites only. `suite_is_enabled` checks those of TLS 1.3 after the handshake."""
     if not suites:
         return
-    older = [_openssl_name(each) for each in suites if "_WITH_" in each]
-    newer = [each for each in suites if "_WITH_" not in each]
+    older = [_openssl_name(suite) for suite in suites if "_WITH_" in suite]
+    newer = [suite for suite in suites if "_WITH_" not in suite]
     if newer and _PREFERRED_SUITE not in newer:
         raise ConfigError(
             f"{_SUITES} must have {_PREFERRED_SUITE} if it has suites of TLS 1.3, because "
@@ -112,11 +112,14 @@ def limit_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> None:
         ConfigError: it has no version that is supported.
     """
     enabled = [
-        _VERSIONS[each] for each in configs.items("ssl.enabled.protocols") if each in _VERSIONS
+        _VERSIONS[protocol]
+        for protocol in configs.items("ssl.enabled.protocols")
+        if protocol in _VERSIONS
     ]
     if not enabled:
         raise ConfigError(f"ssl.enabled.protocols must have one of {', '.join(_VERSIONS)}")
-    context.minimum_version, context.maximum_version = min(enabled), max(enabled)
+    context.minimum_version = min(enabled)
+    context.maximum_version = max(enabled)
 
 
 def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
@@ -129,7 +132,7 @@ def load_key(context: ssl.SSLContext, keystore: KeyStore) -> None:
         with _temporary_file(keystore.pem) as name:
             context.load_cert_chain(name, password=keystore.password or "")
     except (ssl.SSLError, ValueError) as error:
-        problem = _missing_part(keystore.pem) or str(error)
+        problem = _keystore_problem(keystore.pem) or str(error)
         if "MISMATCH" in str(error) or "NO_CERTIFICATE_ASSIGNED" in str(error):
             problem = (
                 "its key does not fit its first certificate (KEY_VALUES_MISMATCH); the "
@@ -150,7 +153,7 @@ def _temporary_file(pem: bytes) -> Iterator[str]:
         os.unlink(name)
 
 
-def _missing_part(pem: bytes) -> str | None:
+def _keystore_problem(pem: bytes) -> str | None:
     """Return why a keystore is unusable; OpenSSL has the same message for all these causes."""
     if b"PRIVATE KEY-----" not in pem:
         return "it has no private key"

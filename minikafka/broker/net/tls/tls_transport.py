@@ -56,7 +56,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         self._incoming.write(data)
-        self._advance()
+        self._process_incoming()
 
     def eof_received(self) -> bool:
         return False
@@ -71,10 +71,10 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         self._closing = True
         self._connection.connection_lost(exc)
 
-    def _advance(self) -> None:
+    def _process_incoming(self) -> None:
         """Continue with the data that has arrived."""
         if not self._closing and (self._open or self._shake_hands()):
-            self._deliver()
+            self._deliver_plaintext()
             self._flush()
 
     def _shake_hands(self) -> bool:
@@ -86,14 +86,14 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
             return False
         except ssl.SSLError as error:
             self._flush()
-            self._connection.refuse(_reason(error))
+            self._connection.refuse(_describe_tls_error(error))
             return False
         self._open = True
         self._flush()
         self._on_open(self._tls)
         return not self._closing
 
-    def _deliver(self) -> None:
+    def _deliver_plaintext(self) -> None:
         """Pass decrypted data to the connection, until it pauses or no data is left."""
         more = True
         while more and self._reading and not self._closing:
@@ -105,7 +105,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
                 except ssl.SSLWantReadError:
                     more = False
                 except ssl.SSLError as error:
-                    self._connection.refuse(_reason(error))
+                    self._connection.refuse(_describe_tls_error(error))
                     return
                 else:
                     filled += count
@@ -156,7 +156,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         if self._socket is not None and self._loop is not None:
             self._socket.resume_reading()
             # Data that has arrived already does not wake the socket.
-            self._loop.call_soon(self._advance)
+            self._loop.call_soon(self._process_incoming)
 
     def close(self) -> None:
         if self._closing or self._socket is None:
@@ -174,7 +174,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
             self._socket.abort()
 
 
-def _reason(error: ssl.SSLError) -> str:
+def _describe_tls_error(error: ssl.SSLError) -> str:
     """Return why a client cannot use TLS here."""
     reason = error.reason or str(error)
     if reason in _PLAINTEXT:

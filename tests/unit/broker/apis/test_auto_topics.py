@@ -6,7 +6,7 @@ from typing import cast
 
 import pytest
 
-from minikafka.broker.apis.auto_topics import creatable_topic, create_missing
+from minikafka.broker.apis.auto_topics import creatable_topic, create_missing_topics
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.config import BrokerConfig
@@ -24,7 +24,7 @@ async def test_auto_creation_goes_through_the_controller_with_broker_defaults(
 ) -> None:
     config = {"num.partitions": 4, "default.replication.factor": 2}
     stub = BrokerStub(config=dict(config), controller_id=controller_id)
-    await create_missing(["t", "u"], context_of(stub))
+    await create_missing_topics(["t", "u"], context_of(stub))
     stub.close()
     assert stub.forwarded == forwarded
     assert sorted(stub.image.topics) == ["t", "u"]
@@ -39,7 +39,7 @@ async def test_auto_creation_goes_through_the_controller_with_broker_defaults(
 )
 async def test_failed_auto_creation_raises_no_error(config: dict[str, int]) -> None:
     stub = BrokerStub(brokers=(1,), config=dict(config))
-    await create_missing(["t"], context_of(stub))
+    await create_missing_topics(["t"], context_of(stub))
     assert stub.image.topics == {}
     stub.close()
 

@@ -32,7 +32,7 @@ class OneSlot:
         self.closed = False
         self.outcome = "waiting"
 
-    def answered(self) -> None:
+    def schedule_flush(self) -> None:
         """Record that the request got a response."""
         self.outcome = "answered"
 

@@ -47,7 +47,7 @@ async def test_heartbeat_validates_group_member_and_generation_in_every_version(
 async def test_heartbeat_succeeds_while_the_coordinator_is_loading() -> None:
     """A coordinator failover must not evict members."""
     stub = await coordinating(replicas=(1,))
-    stub.groups.of("g").loading = True
+    stub.groups.runner_for("g").loading = True
     answer = await stub.ask(ApiKey.HEARTBEAT, 4, group_id="g", generation_id=1, member_id="m")
     stub.close()
     assert code(answer) == ErrorCode.NONE

@@ -49,7 +49,7 @@ async def test_state_and_type_filters_match_case_insensitively(
 async def test_list_groups_fails_while_the_coordinator_is_loading() -> None:
     """Otherwise the list would silently be incomplete."""
     stub = await coordinating()
-    stub.groups.of("g").loading = True
+    stub.groups.runner_for("g").loading = True
     answer = await stub.ask(ApiKey.LIST_GROUPS, 5)
     stub.close()
     assert (code(answer), answer.groups) == (ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ())

@@ -122,7 +122,7 @@ async def test_newly_created_subscribed_topic_is_assigned_in_the_next_heartbeat(
 
 async def test_heartbeat_is_rejected_while_the_coordinator_is_loading() -> None:
     stub = await coordinating()
-    stub.groups.of("g").loading = True
+    stub.groups.runner_for("g").loading = True
     loading = await join(stub, 1, "m")
     stub.close()
     assert code(loading) == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS

@@ -100,7 +100,7 @@ async def test_share_fetch_honors_the_groups_isolation_level(
     def write(batch: Batch) -> None:
         """Append a batch, and let it be committed."""
         leader.append(batch, 1, stub.clock.wall_ms(), AppendOrigin.COORDINATOR)
-        stub.replicas.appended(hosted, 1)
+        stub.replicas.on_appended(hosted, 1)
 
     def marker(producer_id: int, *, committed: bool) -> Batch:
         """Return the end of a producer's transaction."""
@@ -241,7 +241,7 @@ async def test_new_leader_redelivers_only_unacknowledged_records() -> None:
     stub.append("t", 1, 2, 3)
     await fetch(stub, 1)
     await acknowledge(stub, 2, (0, 0, ACCEPT))
-    for live in tuple(stub.shares._live.values()):
+    for live in tuple(stub.shares._runners.values()):
         live.drop()
     await fetch(stub, 0, OTHER)
     answer = await fetch(stub, 1, OTHER)
@@ -304,7 +304,7 @@ async def test_group_config_overrides_the_record_lock_duration() -> None:
     )
     stub.append("t", 1)
     answer = await fetch(stub, 1)
-    [live] = stub.shares._live.values()
+    [live] = stub.shares._runners.values()
     stub.close()
     assert answer.acquisition_lock_timeout.total_seconds() == 20
     assert live.share is not None

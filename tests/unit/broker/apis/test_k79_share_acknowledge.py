@@ -26,7 +26,7 @@ async def test_accepted_or_rejected_records_are_not_redelivered_after_a_reload(
     answer = await acknowledge(stub, 2, (0, 1, kind))
     [topic] = answer.responses
     assert [each.error_code for each in topic.partitions] == [0]
-    for live in tuple(stub.shares._live.values()):
+    for live in tuple(stub.shares._runners.values()):
         live.drop()
     await fetch(stub, 0, OTHER)
     again = await fetch(stub, 1, OTHER, max_wait=0)
@@ -65,7 +65,7 @@ async def test_acknowledging_an_unloaded_share_partition_is_rejected() -> None:
     stub = await sharing()
     await join(stub)
     await fetch(stub, 0)
-    for live in tuple(stub.shares._live.values()):
+    for live in tuple(stub.shares._runners.values()):
         live.drop()
     answer = await acknowledge(stub, 1, (0, 0, ACCEPT))
     [found] = answer.responses[0].partitions

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.apis.leader_hints import current_leader, endpoints
+from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.wire.endpoints import NodeEndpoint
@@ -30,16 +30,16 @@ def test_each_leader_endpoint_is_listed_once() -> None:
     image = Cell()[1].image
     two = NodeEndpoint(2, "host2", 9_002, None)
     three = NodeEndpoint(3, "host3", 9_003, None)
-    known = endpoints(image, (), 2, "")
+    known = with_leader_endpoint(image, (), 2, "")
     assert list(known) == [two]
-    assert endpoints(image, known, 2, "") is known
-    assert list(endpoints(image, known, 3, "")) == [two, three]
+    assert with_leader_endpoint(image, known, 2, "") is known
+    assert list(with_leader_endpoint(image, known, 3, "")) == [two, three]
 
 
 def test_missing_or_unregistered_leader_has_no_endpoint() -> None:
     image = Cell()[1].image
-    assert endpoints(image, (), NO_LEADER, "") == ()
-    assert endpoints(image, (), 99, "") == ()
+    assert with_leader_endpoint(image, (), NO_LEADER, "") == ()
+    assert with_leader_endpoint(image, (), 99, "") == ()
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.apis.topic_shapes import absent_topic_code, shown_controller, topic_shape
+from minikafka.broker.apis.topic_shapes import (
+    absent_topic_code,
+    advertised_controller,
+    topic_shape,
+)
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
@@ -23,7 +27,7 @@ async def test_controller_shown_is_a_live_broker(
     for broker_id in fenced:
         stub.fence(broker_id)
     stub.close()
-    assert shown_controller(stub.image, controller_id) == want
+    assert advertised_controller(stub.image, controller_id) == want
 
 
 async def outside() -> BrokerStub:

@@ -46,7 +46,7 @@ async def test_offsets_of_a_deleted_topic_are_deleted() -> None:
         ApiKey.OFFSET_COMMIT, 9, group_id="g", topics=[{"name": "t", "partitions": [partition]}]
     )
     stub.commit(stub.controller.delete_topics(DeleteTopics((TopicRef("t"),))))
-    assert not stub.groups.of("g").read(lambda groups: groups.committed_offsets_of("g"))
+    assert not stub.groups.runner_for("g").read(lambda groups: groups.committed_offsets_of("g"))
     stub.close()
 
 

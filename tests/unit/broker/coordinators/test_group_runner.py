@@ -31,7 +31,9 @@ def commit(
 def committed(stub: BrokerStub) -> int | None:
     """Return what OffsetFetch would show."""
     found = (
-        stub.groups.of("g").read(lambda groups: groups.committed_offsets_of("g")).get(("t", 0))
+        stub.groups.runner_for("g")
+        .read(lambda groups: groups.committed_offsets_of("g"))
+        .get(("t", 0))
     )
     return None if found is None else found.offset
 
@@ -77,7 +79,7 @@ async def test_responses_complete_in_log_order() -> None:
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
     commit(stub, 5).on_done(lambda done: order.append("first"))
-    stub.groups.of("g").read_stable(lambda groups: None).on_done(
+    stub.groups.runner_for("g").read_stable(lambda groups: None).on_done(
         lambda done: order.append("reader")
     )
     commit(stub, 6).on_done(lambda done: order.append("second"))
@@ -91,7 +93,7 @@ async def test_stable_read_waits_for_unreplicated_commits() -> None:
     """This implements `require_stable` (KIP-447)."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
-    stable = stub.groups.of("g").read_stable(
+    stable = stub.groups.runner_for("g").read_stable(
         lambda groups: groups.committed_offsets_of("g")["t", 0].offset
     )
     assert (stable.done, committed(stub)) == (False, None)
@@ -105,7 +107,7 @@ async def test_commit_under_min_isr_gets_coordinator_not_available() -> None:
     stub.fence(2)
     assert error_of(commit(stub, 5)) == ErrorCode.COORDINATOR_NOT_AVAILABLE
     assert hosted(stub).log.log_end_offset == 0
-    assert stub.groups.of("g").read(lambda groups: groups.group("g")) is None
+    assert stub.groups.runner_for("g").read(lambda groups: groups.group("g")) is None
     stub.close()
 
 
@@ -128,13 +130,13 @@ async def test_pending_requests_get_not_coordinator_when_leadership_is_lost() ->
     waiting = joining(stub, 3)
     await asyncio.sleep(0)
     answer = commit(stub, 5, "h")
-    partition = stub.groups.of("g")
+    partition = stub.groups.runner_for("g")
     stub.fence(1)
     assert error_of(answer) == ErrorCode.NOT_COORDINATOR
     assert (await waiting).error_code.value == ErrorCode.NOT_COORDINATOR
     assert partition.closed
     with pytest.raises(KafkaError, match="NOT_COORDINATOR"):
-        stub.groups.of("g")
+        stub.groups.runner_for("g")
     stub.close()
 
 
@@ -144,7 +146,7 @@ def again(stub: BrokerStub) -> GroupCoordinatorRunner:
     assert partition.leader is not None
     partition.leader.tenure = object()
     stub.groups.on_role(partition)
-    return stub.groups.of("g")
+    return stub.groups.runner_for("g")
 
 
 async def test_new_coordinator_loads_the_latest_committed_offset() -> None:
@@ -173,9 +175,9 @@ async def test_coordinator_stays_loading_until_its_log_is_fully_replicated() -> 
 
 async def test_isr_change_does_not_reload_the_coordinator() -> None:
     stub = await coordinating(replicas=(1, 2))
-    before = stub.groups.of("g")
+    before = stub.groups.runner_for("g")
     stub.fence(2)
-    assert stub.groups.of("g") is before
+    assert stub.groups.runner_for("g") is before
     assert commit(stub, 5).done, "a sole in-sync replica commits at once"
     stub.close()
 

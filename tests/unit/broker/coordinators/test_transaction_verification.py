@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.broker.apis.k00_produce import produce
 from minikafka.broker.context import RequestContext
-from minikafka.broker.coordinators.transaction_verification import unverified
+from minikafka.broker.coordinators.transaction_verification import transaction_to_verify
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
@@ -30,7 +30,7 @@ async def outcome(
     stub: BrokerStub, producer: tuple[int, int], version: int, name: str = "x"
 ) -> ErrorCode:
     """Return the verification result of partition 0 for a Produce of this version."""
-    asked = unverified(stub.hosted("t"), *producer)
+    asked = transaction_to_verify(stub.hosted("t"), *producer)
     assert asked is not None
     refusals = await stub.verifier.verify(name, [asked], version)
     found = refusals.get(T0)
@@ -177,13 +177,13 @@ async def test_marker_written_during_verification_invalidates_it() -> None:
     """Otherwise the batch would start a hanging transaction."""
     stub = await transacting()
     partition = stub.hosted("t")
-    asked = unverified(partition, 7, 0)
+    asked = transaction_to_verify(partition, 7, 0)
     assert asked is not None
-    asked.check()
+    asked.check_not_ended()
     assert partition.leader is not None
     batch = build_marker(7, 0, EndTransactionMarker(False, 0), stub.clock.wall_ms())
     partition.leader.append(batch, -1, stub.clock.wall_ms())
-    assert refusal(asked.check) is ErrorCode.INVALID_TXN_STATE
+    assert refusal(asked.check_not_ended) is ErrorCode.INVALID_TXN_STATE
     stub.close()
 
 
@@ -200,14 +200,14 @@ async def test_marker_replicated_from_another_leader_invalidates_verification() 
     stub = await transacting()
     await stub.create("moved", [[1, 2]])
     partition = stub.hosted("moved")
-    asked = unverified(partition, 7, 0)
+    asked = transaction_to_verify(partition, 7, 0)
     assert asked is not None
     lead(stub, 2)
-    asked.check()  # the append fails, as this broker does not lead
+    asked.check_not_ended()  # the append fails, as this broker does not lead
     marker = build_marker(7, 0, EndTransactionMarker(False, 0), stub.clock.wall_ms())
     partition.log.append_as_follower([marker])
     lead(stub, 1)
-    assert refusal(asked.check) is ErrorCode.INVALID_TXN_STATE
+    assert refusal(asked.check_not_ended) is ErrorCode.INVALID_TXN_STATE
     stub.close()
 
 
@@ -286,5 +286,5 @@ async def test_batches_keep_their_order_during_verification() -> None:
     held.set()
     await running
     found = [each.base_sequence for each in stub.hosted("t").log.batches()]
-    assert (found, stub.verifier.is_under_way("x")) == ([0, 1, 2], False)
+    assert (found, stub.verifier.has_pending_batch("x")) == ([0, 1, 2], False)
     stub.close()

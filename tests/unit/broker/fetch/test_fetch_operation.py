@@ -109,7 +109,7 @@ def test_response_includes_the_high_watermark_advanced_by_the_same_fetch(
         for target in asked.values():
             target.replica_id = request.replica_id
 
-    monkeypatch.setattr(k01_fetch, "_note_progress", unnoted)
+    monkeypatch.setattr(k01_fetch, "_record_follower_progress", unnoted)
     cell[1].produce(b"a", topic="shared", acks=1)
     answer = fetch(cell, asked(1), number=1, replica_id=2, session_epoch=0, min_bytes=0)
     assert [each.high_watermark for each in told(answer.result())] == [1]

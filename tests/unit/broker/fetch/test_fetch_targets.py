@@ -11,11 +11,11 @@ import pytest
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
     find_partition,
-    is_quiet,
+    is_caught_up,
     is_stale_metadata_error,
     is_unknown,
-    knows_watermark,
     read_target,
+    was_watermark_sent,
     watermark_response,
 )
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -170,31 +170,31 @@ def test_aborted_transactions_is_a_list_only_for_read_committed(cell: Cell) -> N
 
 def test_partition_is_idle_until_its_offsets_or_leader_epoch_change(cell: Cell) -> None:
     made = target(replica=2)
-    assert not is_quiet(made, from_replica=True), "never looked at"
+    assert not is_caught_up(made, from_replica=True), "never looked at"
     told = read(cell, made, from_replica=True)
     made.noted_by = cell[1].partition().leader
     made.cached_high_watermark = told.high_watermark
     made.cached_log_start_offset = told.log_start_offset
-    assert is_quiet(made, from_replica=True)
+    assert is_caught_up(made, from_replica=True)
     written(cell)
-    assert not is_quiet(made, from_replica=True)
+    assert not is_caught_up(made, from_replica=True)
     made.fetch_offset = 1
-    assert is_quiet(made, from_replica=True)
+    assert is_caught_up(made, from_replica=True)
     cell[1].replicas.on_follower_fetch(cell[1].partition(), 2, 1, 0, BROKER_EPOCH + 2, 0)
-    assert is_quiet(made, from_replica=True)
-    assert not knows_watermark(made), "it has moved"
+    assert is_caught_up(made, from_replica=True)
+    assert not was_watermark_sent(made), "it has moved"
     assert watermark_response(cell[1].partition(), False) == read(cell, made, from_replica=True)
     made.high_watermark = 0
-    assert not is_quiet(made, from_replica=True), "it tells its own, an older one"
+    assert not is_caught_up(made, from_replica=True), "it tells its own, an older one"
     made.high_watermark = made.cached_high_watermark = 1
-    assert is_quiet(made, from_replica=True)
-    assert knows_watermark(made)
+    assert is_caught_up(made, from_replica=True)
+    assert was_watermark_sent(made)
     cell[1].partition().log.advance_log_start(1)
-    assert not is_quiet(made, from_replica=True), "the log start has moved"
+    assert not is_caught_up(made, from_replica=True), "the log start has moved"
     made.cached_log_start_offset = 1
-    assert is_quiet(made, from_replica=True)
+    assert is_caught_up(made, from_replica=True)
     made.current_leader_epoch = 5
-    assert not is_quiet(made, from_replica=True), "an error is owed"
+    assert not is_caught_up(made, from_replica=True), "an error is owed"
 
 
 def test_partition_is_not_idle_until_the_leader_records_the_follower_offset(cell: Cell) -> None:
@@ -203,5 +203,5 @@ def test_partition_is_not_idle_until_the_leader_records_the_follower_offset(cell
     told = read(cell, made, from_replica=True)
     made.cached_high_watermark = told.high_watermark
     made.cached_log_start_offset = told.log_start_offset
-    assert not is_quiet(made, from_replica=True)
-    assert is_quiet(made, from_replica=False)
+    assert not is_caught_up(made, from_replica=True)
+    assert is_caught_up(made, from_replica=False)

@@ -85,13 +85,13 @@ async def test_latency_delays_both_ways() -> None:
 
 async def test_broker_address_comes_from_the_newest_registration_unless_configured() -> None:
     network = Network(asyncio.get_running_loop(), "tcp", {1: ("given", 1)})
-    network.learn(1, 9, "told", 2)
-    network.learn(2, 9, "new", 3)
-    network.learn(2, 8, "old", 4)
+    network.set_remote_address(1, 9, "told", 2)
+    network.set_remote_address(2, 9, "new", 3)
+    network.set_remote_address(2, 8, "old", 4)
     assert [network._address(broker) for broker in (1, 2, 3)] == [
         ("given", 1),
         ("new", 3),
         None,
     ]
-    network.learn(2, 9, "moved", 5)
+    network.set_remote_address(2, 9, "moved", 5)
     assert network._address(2) == ("moved", 5)

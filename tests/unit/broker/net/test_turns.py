@@ -30,7 +30,7 @@ def test_outermost_step_runs_the_steps_it_schedules_before_returning() -> None:
         loop.turns.soon(seen.append, "caused")
         seen.append("read")
 
-    loop.turns.entered(step)
+    loop.turns.run_and_drain(step)
     assert seen == ["read", "caused"]
 
 
@@ -39,10 +39,10 @@ def test_nested_step_does_not_run_queued_steps() -> None:
 
     def outer() -> None:
         loop.turns.soon(seen.append, "due")
-        loop.turns.entered(seen.append, "inner")
+        loop.turns.run_and_drain(seen.append, "inner")
         seen.append("outer")
 
-    loop.turns.entered(outer)
+    loop.turns.run_and_drain(outer)
     assert seen == ["inner", "outer", "due"]
 
 
@@ -56,7 +56,7 @@ def test_steps_yield_to_the_event_loop_after_a_bounded_count() -> None:
         if ran < 3 * STEPS_MAX:
             loop.turns.soon(again)
 
-    loop.turns.entered(again)
+    loop.turns.run_and_drain(again)
     assert STEPS_MAX <= ran <= STEPS_MAX + 1
     loop.run()
     assert ran == 3 * STEPS_MAX
@@ -84,6 +84,6 @@ def test_exception_of_an_outermost_step_propagates_and_queued_steps_still_run() 
         raise ValueError("read")
 
     with pytest.raises(ValueError, match="read"):
-        loop.turns.entered(fail)
+        loop.turns.run_and_drain(fail)
     loop.run()
     assert seen == ["due"]

@@ -293,10 +293,10 @@ async def test_observer_applies_only_committed_metadata() -> None:
     await voter.driver.decide(writing("2"))
     observer.partition.log.append_as_follower(list(voter.partition.log.batches()))
     observer.partition.log.advance_high_watermark(committed)
-    observer.driver.carry([HighWatermarkAdvanced(committed)])
+    observer.driver.execute_effects([HighWatermarkAdvanced(committed)])
     assert observer.metadata.image.configs[4, ""]["log.retention.ms"] == "1"
     assert observer.metadata.image.offset == committed
-    observer.driver.carry([HighWatermarkAdvanced(committed)])
+    observer.driver.execute_effects([HighWatermarkAdvanced(committed)])
     assert len(observer.published) == 1, "nothing new was committed"
     voter.close()
     observer.close()

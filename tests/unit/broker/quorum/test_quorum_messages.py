@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response, vote_answer
+from minikafka.broker.quorum.quorum_messages import (
+    VOTE_VERSION,
+    parse_vote_response,
+    quorum_response,
+)
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.quorum.election import VoteAnswer
 from minikafka.core.wire.shapes import build_response
@@ -14,7 +18,7 @@ from minikafka.core.wire.versions import ApiKey
 def answered(error: ErrorCode) -> VoteAnswer:
     """Return what a candidate makes of a refusal in epoch 6, which node 1 leads."""
     shape = quorum_response(6, 1, error, vote_granted=False)
-    return vote_answer(build_response(ApiKey.VOTE, VOTE_VERSION, shape))
+    return parse_vote_response(build_response(ApiKey.VOTE, VOTE_VERSION, shape))
 
 
 def test_fenced_vote_response_reveals_the_current_leader() -> None:

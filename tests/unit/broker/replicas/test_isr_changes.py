@@ -179,8 +179,8 @@ class Controller:
 
 def test_isr_change_is_sent_once_with_leader_partition_and_broker_epochs() -> None:
     controller = Controller()
-    controller.changes.consider(controller.partition)
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     (request,) = controller.asked
     (asked,) = request.topics[0].partitions
     members = [(m.broker_id, m.broker_epoch) for m in asked.new_isr_with_epochs]
@@ -194,12 +194,12 @@ def test_isr_change_is_sent_once_with_leader_partition_and_broker_epochs() -> No
 )
 def test_rejected_isr_change_is_cleared_and_can_be_proposed_again(code: ErrorCode) -> None:
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answer(code)
     leader = controller.partition.leader
     assert leader is not None
     assert (leader.pending_isr, leader.isr) == (None, (1, 2))
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     assert len(controller.asked) == 2
 
 
@@ -211,7 +211,7 @@ def test_isr_change_with_a_stale_epoch_stays_pending(
 ) -> None:
     """An earlier attempt may have succeeded, so the maximal ISR applies until metadata arrives."""
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answer(code)
     leader = controller.partition.leader
     assert leader is not None
@@ -223,7 +223,7 @@ def test_isr_change_with_a_stale_epoch_stays_pending(
 def test_accepted_isr_change_takes_effect_with_its_metadata_record() -> None:
     """The answer alone changes nothing: the ISR is what the metadata log says (KIP-497)."""
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answer(ErrorCode.NONE)
     leader = controller.partition.leader
     assert leader is not None
@@ -235,7 +235,7 @@ def test_accepted_isr_change_takes_effect_with_its_metadata_record() -> None:
 def test_isr_change_with_a_lost_response_stays_pending_and_is_resent() -> None:
     """It may have been accepted, so the high watermark must use the maximal ISR (KIP-497)."""
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
     leader = controller.partition.leader
     assert leader is not None
@@ -250,7 +250,7 @@ def test_isr_change_with_a_lost_response_stays_pending_and_is_resent() -> None:
 
 def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
     controller.cell.change(leader=1, leader_epoch=0, isr=(1, 2, 3), partition_epoch=2)
     controller.cell.loop.advance(1_000)
@@ -259,7 +259,7 @@ def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
 
 def test_isr_change_is_not_resent_after_close() -> None:
     controller = Controller()
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.answers[-1].fail(ChannelClosed("cut"))
     controller.changes.close()
     controller.cell.loop.advance(1_000)
@@ -270,7 +270,7 @@ def test_isr_change_is_sent_once_a_controller_is_available() -> None:
     """It needs no further fetch, which would not name a quiet partition."""
     controller = Controller()
     controller.reachable = False
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     controller.cell.loop.advance(1_000)
     controller.reachable = True
     controller.cell.loop.advance(50)
@@ -302,11 +302,11 @@ async def test_returning_broker_rejoins_many_isrs_with_few_requests(
 def test_unregistered_broker_proposes_no_isr_change() -> None:
     controller = Controller()
     controller.broker_epoch = -1
-    controller.changes.consider(controller.partition)
+    controller.changes.maybe_request_change(controller.partition)
     assert controller.asked == []
 
 
 def test_follower_proposes_no_isr_change() -> None:
     controller = Controller()
-    controller.changes.consider(controller.cell[2].partition())
+    controller.changes.maybe_request_change(controller.cell[2].partition())
     assert controller.asked == []

@@ -29,7 +29,7 @@ def _cleaner(
     services = SimpleNamespace(
         clock=cell.loop.clock,
         metadata=cell[1],
-        work=SimpleNamespace(keep_going=lambda _, each: found.append(each), pause=pause),
+        work=SimpleNamespace(run_until_stopped=lambda _, each: found.append(each), pause=pause),
     )
     return LogCleaner(cast("BrokerServices", services), cell[1].replicas)
 

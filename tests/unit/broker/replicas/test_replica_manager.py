@@ -30,7 +30,7 @@ def cell() -> Iterator[Cell]:
 def refused(member: Member, *arguments: object, **more: bool) -> ErrorCode:
     """Return the code with which `leading` refuses."""
     with pytest.raises(KafkaError) as error:
-        member.replicas.leading(*arguments, **more)  # type: ignore[arg-type]
+        member.replicas.get_leader_partition(*arguments, **more)  # type: ignore[arg-type]
     return error.value.code
 
 
@@ -115,7 +115,7 @@ def test_older_leader_epoch_is_fenced_and_newer_is_unknown(cell: Cell) -> None:
     """An epoch of -1 skips the check (KIP-320)."""
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1)
     replicas = cell[2].replicas
-    assert replicas.leading("t", 0, -1) is replicas.leading("t", 0, 1)
+    assert replicas.get_leader_partition("t", 0, -1) is replicas.get_leader_partition("t", 0, 1)
     assert refused(cell[2], "t", 0, 0) == ErrorCode.FENCED_LEADER_EPOCH
     assert refused(cell[2], "t", 0, 2) == ErrorCode.UNKNOWN_LEADER_EPOCH
     # The same on a follower, before the question who leads.

@@ -7,8 +7,12 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.broker.requests.request_parts import Part, parts_of, without
-from minikafka.broker.requests.response_errors import errors_for, has_place_for, merged
+from minikafka.broker.requests.request_parts import Part, parts_of, remove_parts
+from minikafka.broker.requests.response_errors import (
+    build_error_response,
+    has_error_field_for,
+    merge_errors,
+)
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.codec import (
     decode_request,
@@ -101,9 +105,9 @@ def test_injected_error_affects_only_its_own_response_entry(key: ApiKey, version
     parts = list(parts_of(sent(key, version)))
     assert len(parts) >= 2
     wrong, code = parts[1], ErrorCode.NOT_LEADER_OR_FOLLOWER
-    assert has_place_for(key, version, [wrong])
-    fine = errors_for(key, version, parts, ErrorCode.NONE)
-    response = merged(fine, errors_for(key, version, [wrong], code))
+    assert has_error_field_for(key, version, [wrong])
+    fine = build_error_response(key, version, parts, ErrorCode.NONE)
+    response = merge_errors(fine, build_error_response(key, version, [wrong], code))
     frame = memoryview(b"".join(encode_response(key, version, 1, response)))[4:]
     decoded = decode_response(key, version, frame)[1]
     assert codes_in(decoded).count(code) == 1
@@ -130,15 +134,15 @@ def test_removing_one_request_entry_keeps_the_others(key: ApiKey, version: int) 
     """A part that fails is removed from the request before the request runs."""
     request = sent(key, version)
     parts = list(parts_of(request))
-    rest, left = without(request, lambda part: part == parts[0])
+    rest, left = remove_parts(request, lambda part: part == parts[0])
     assert left
     assert list(parts_of(rest)) == parts[1:]
-    assert without(request, lambda part: True)[1] is False
+    assert remove_parts(request, lambda part: True)[1] is False
     assert encode_request(key, version, 1, "c", rest)
 
 
 def test_produce_response_has_no_transaction_level_error_field() -> None:
     """Produce has errors only for partitions, so a rule without a topic fails each of them."""
     partition = Part(transactional_id="t", topic="a", partition=0)
-    assert has_place_for(ApiKey.PRODUCE, 9, [partition])
-    assert not has_place_for(ApiKey.PRODUCE, 9, [Part(transactional_id="t")])
+    assert has_error_field_for(ApiKey.PRODUCE, 9, [partition])
+    assert not has_error_field_for(ApiKey.PRODUCE, 9, [Part(transactional_id="t")])

@@ -49,7 +49,7 @@ async def rejecting(stub: BrokerStub) -> list[DecodedRecord]:
 
 def is_archived(stub: BrokerStub) -> bool:
     """Return True if the group has finished both records."""
-    [live] = stub.shares._live.values()
+    [live] = stub.shares._runners.values()
     assert live.share is not None
     return live.share.start_offset == 2
 

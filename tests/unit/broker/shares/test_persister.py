@@ -23,7 +23,7 @@ class Refused(Persister):
         super().__init__(cast("Any", services), cast("Any", None))
         self.attempts = 0
 
-    async def _ask_once(self, *arguments: Any) -> Any:
+    async def _send_to_coordinator(self, *arguments: Any) -> Any:
         self.attempts += 1
         raise KafkaError(ErrorCode.NOT_COORDINATOR)
 

@@ -27,7 +27,7 @@ class SlowPersister:
         self.wanted: bool | None = None
         self._real: Any = stub.persister
         stub.shares._persister = self  # type: ignore[assignment]  # stands for it
-        for live in stub.shares._live.values():
+        for live in stub.shares._runners.values():
             live._persister = self  # type: ignore[assignment]
 
     async def read(self, *arguments: Any) -> Any:
@@ -49,7 +49,7 @@ async def holding() -> tuple[BrokerStub, SlowPersister, ShareKey]:
     await fetch(stub, 0)
     stub.append("t", 1)
     await fetch(stub, 1)
-    [key] = stub.shares._live
+    [key] = stub.shares._runners
     return stub, SlowPersister(stub), key
 
 

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.broker.net.listening import all_interfaces
+from minikafka.broker.net.listening import bind_all_interfaces
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.core.base.addresses import ClientListener
 
@@ -45,7 +45,7 @@ def test_port_is_reserved_if_the_host_is_an_address_of_this_machine(host: str) -
     assert bool(port) == (host in ("127.0.0.1", ""))
     if port:
         assert port != other
-        server = all_interfaces(port) if host == "" else socket.create_server((host, port))
+        server = bind_all_interfaces(port) if host == "" else socket.create_server((host, port))
         with server:
             server.listen()
     ports.release()

@@ -37,7 +37,7 @@ async def begun(s: Simulation) -> PartitionLog:
     now_ms = broker.clock.wall_ms()  # an old batch would get a segment of its own
     batch = producer_batch(0, transactional=True, timestamp_ms=now_ms)
     partition.leader.append(batch, -1, 0)
-    broker.replicas.appended(partition, -1)
+    broker.replicas.on_appended(partition, -1)
     await s.cluster.client().produce("t", 0, [b"x"])
     return partition.log
 

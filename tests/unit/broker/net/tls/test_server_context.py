@@ -15,7 +15,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from minikafka.broker.net.tls.keystores import KeyStore
 from minikafka.broker.net.tls.server_context import load_key, load_trusted
-from minikafka.broker.net.tls.tls_transport import _reason
+from minikafka.broker.net.tls.tls_transport import _describe_tls_error
 
 KEY = ec.generate_private_key(ec.SECP256R1())
 
@@ -77,4 +77,4 @@ def test_refusal_of_a_certificate_names_its_cause(
     """The client's own certificate still needs the right usage and a trusted issuer."""
     with pytest.raises(ssl.SSLCertVerificationError) as refused:
         handshake(certificate("app", issuer, usage))
-    assert cause in _reason(refused.value)
+    assert cause in _describe_tls_error(refused.value)
