@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 from tests.conformance.case import Script, case
+from tests.conformance.cases import share_groups, streams_groups
 from tests.conformance.cases.group_offsets import named, offset
 from tests.conformance.cases.groups import coordinator
 
@@ -56,6 +57,24 @@ def beat(s: Script, epoch: int, **more: Any) -> Any:
 def described(s: Script, label: str) -> None:
     """Record what the group is like."""
     s.check(label, CONSUMERS, 1, group_ids=[s.name("-g")])
+
+
+@case(BEAT, (0, 1))
+def id_of_a_share_group(s: Script) -> None:
+    topic = s.create()
+    share_groups.joined(s, topic)
+    s.ask("with a member", **joining(s, topic))
+    s.other(share_groups.BEAT, 1, **share_groups.fields(s, -1))
+    s.ask("empty", **joining(s, topic))
+
+
+@case(BEAT, (0, 1))
+def id_of_a_streams_group(s: Script) -> None:
+    topic = s.create()
+    streams_groups.joined(s, [streams_groups.part("0", topic)])
+    s.ask("with a member", **joining(s, topic))
+    s.other(streams_groups.BEAT, 1, **streams_groups.beating(s, -1))
+    s.ask("empty", **joining(s, topic))
 
 
 @case(BEAT, (0, 1))

@@ -139,7 +139,7 @@ def _get_or_create_group(
     if group is not None:
         return group
     classic = table.groups.get(group_id)
-    if not joins:
+    if not joins or table.modern_group(group_id) is not None:
         raise table.not_found_error(group_id, "consumer", "Consumer group")
     if classic is not None and classic.state is not GroupState.EMPTY:
         converted = upgrade(table, classic, records)

@@ -12,6 +12,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.assignable_topics import Partitions
 from minikafka.core.groups.group_commands import (
     CommitOffsets,
+    ConsumerHeartbeat,
     JoinAnswer,
     JoinGroup,
     OffsetToCommit,
@@ -70,6 +71,14 @@ def refusal(call: Any) -> ErrorCode:
     with pytest.raises(KafkaError) as caught:
         call()
     return caught.value.code
+
+
+def test_consumer_cannot_join_with_the_id_of_a_share_group() -> None:
+    desk = ShareDesk()
+    desk.enter("a")
+    join = ConsumerHeartbeat("g", "b", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={})
+    error = refusal(lambda: desk.coordinator.consumer_heartbeat(join, desk.now))
+    assert error == ErrorCode.GROUP_ID_NOT_FOUND
 
 
 def test_share_state_is_initialized_before_partitions_are_assigned() -> None:
