@@ -35,46 +35,50 @@ class PlantedBug(NamedTuple):
 BUGS = {
     "one dead letter ends the wait for every record": PlantedBug(
         "baseline.py",
-        "if name not in aside and self.short_place",
-        "if not aside and self.short_place",
+        "if name not in dead_lettered",
+        "if not dead_lettered",
     ),
     "one dead letter hides every loss": PlantedBug(
-        "run_findings.py", "short = None if name in aside else", "short = None if aside else"
+        "run_findings.py",
+        "short = None if name in dead_lettered else",
+        "short = None if dead_lettered else",
     ),
     "one repeat hides lost state": PlantedBug(
-        "run_findings.py", 'any(each.name != "duplicated" for each in anomalies)', "anomalies"
+        "run_findings.py", 'anomaly.name != "duplicated" for', "True for"
     ),
     "usual dead letters excuse wrong totals": PlantedBug(
         "run_findings.py", "count - self._baseline.dead_letter_count", "count"
     ),
     "one dead letter explains any number of missing results": PlantedBug(
         "run_findings.py",
-        "<= self._set_aside() * results_per_record",
-        "<= self._set_aside() * 99",
+        "<= self._new_dead_letter_count() * results_per_record",
+        "<= self._new_dead_letter_count() * 99",
     ),
     "the name of a topic excuses a loss": PlantedBug(
-        "baseline.py", "each.place in self.dead_letter_topics]", "each.looks_rejected]"
+        "baseline.py", "result.sink in self.dead_letter_topics]", "result.looks_rejected]"
     ),
     "one of several results is enough": PlantedBug(
         "baseline.py",
-        "< (min(least, 1) if place in LOGS.values() else least)",
+        "< (min(least, 1) if sink in LOGS.values() else least)",
         "< min(least, 1)",
     ),
     "a single copy is no repeat": PlantedBug(
         "run_findings.py",
-        "0 < low == high < len(places[p])",
-        "0 < low == high < len(places[p]) - 1",
+        "0 < low == high < len(by_sink[candidate])",
+        "0 < low == high < len(by_sink[candidate]) - 1",
     ),
     "a commit at the record passes it": PlantedBug(
         "application_anomalies.py",
-        "if _offset(commit) > position.offset:",
-        "if _offset(commit) >= position.offset:",
+        "if _offset_of(commit) > position.offset:",
+        "if _offset_of(commit) >= position.offset:",
     ),
     "one result of an aborted record is allowed": PlantedBug(
         "application_anomalies.py", "            if stored:\n", "            if stored > 1:\n"
     ),
     "the order of results is ignored": PlantedBug(
-        "application_anomalies.py", "return found + list(known.reordered())", "return found"
+        "application_anomalies.py",
+        "return anomalies + list(finder.find_reordered())",
+        "return anomalies",
     ),
     "an accepted request needs no result": PlantedBug(
         "application_anomalies.py",
@@ -89,11 +93,13 @@ BUGS = {
     ),
     "no value is compared": PlantedBug(
         "baseline_reading.py",
-        "_sequences(baseline, runs))",
+        "_generated_sequence_fields(baseline, runs))",
         "{n for r in baseline.results for n in fields_of(r)})",
     ),
     "no record ends in a topic that is read back": PlantedBug(
-        "baseline_reading.py", "or not finished.issuperset(record_names(topics, each.text))", ""
+        "baseline_reading.py",
+        "or not finished.issuperset(find_record_ids(topics, result.text))",
+        "",
     ),
     "runs without faults need not agree": PlantedBug(
         "baseline_reading.py",
@@ -107,7 +113,7 @@ BUGS = {
         "run_findings.py", " or baseline.counts.keys() - self._run.inputs.keys()", ""
     ),
     "lower totals count as repeats": PlantedBug(
-        "result_fields.py", "all(map(float.__ge__, each, numbers))", "True"
+        "result_fields.py", "all(map(float.__ge__, candidate, numbers))", "True"
     ),
 }
 

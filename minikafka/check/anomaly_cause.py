@@ -313,18 +313,20 @@ def cures_of(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]
         client: the names of its clients. Settings get the spelling of their library.
         has_topics: False if the results are not in Kafka, so that no transaction covers them.
     """
-    found = [each if has_topics else _OUTSIDE_KAFKA.get(each, each) for each in cause.cures]
-    found = list(filter(None, found))
-    found += [
-        cure for (name, of), cure in _CLIENT_CURES.items() if of is cause and name in client
+    cures = [cure if has_topics else _OUTSIDE_KAFKA.get(cure, cure) for cure in cause.cures]
+    cures = list(filter(None, cures))
+    cures += [
+        cure
+        for (name, cured), cure in _CLIENT_CURES.items()
+        if cured is cause and name in client
     ]
     if _WITH_KEYWORDS.search(client):
-        return [_CLIENT_SETTING.sub(_as_argument, each) for each in found]
+        return [_CLIENT_SETTING.sub(_as_keyword_argument, cure) for cure in cures]
     spelling = next((table for name, table in _SPELLINGS.items() if name in client), {})
-    return [_CLIENT_SETTING.sub(lambda s: spelling.get(s[0], s[0]), each) for each in found]
+    return [_CLIENT_SETTING.sub(lambda s: spelling.get(s[0], s[0]), cure) for cure in cures]
 
 
-def _as_argument(setting: re.Match[str]) -> str:
+def _as_keyword_argument(setting: re.Match[str]) -> str:
     name, equals, value = setting[0].partition("=")
     return (
         name.replace(".", "_")

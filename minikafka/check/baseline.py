@@ -11,14 +11,19 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from minikafka.check.application_run import KafkaUsage
-from minikafka.check.input_records import record_names
-from minikafka.check.result_fields import all_higher, fingerprint, last_results, shape_of
-from minikafka.check.results import COMMAND, LOGS, AppResult, is_own_topic
+from minikafka.check.input_records import find_record_ids
+from minikafka.check.result_fields import (
+    are_all_totals_higher,
+    fingerprint,
+    last_result_per_key,
+    non_numeric_shape,
+)
+from minikafka.check.results import COMMAND, LOGS, AppResult, is_internal_topic
 
 SOME_RESULT = "*"
 """Stands for the record of a missing result that has no id."""
 
-_ids_in = lru_cache(maxsize=1 << 14)(record_names)
+_ids_in = lru_cache(maxsize=1 << 14)(find_record_ids)
 """The same results are searched again at each commit."""
 
 
@@ -27,10 +32,10 @@ class Baseline(Struct):
 
     Args:
         topics: the input topics.
-        places: the topics or the other source with the results.
+        sinks: the topics or the other source with the results.
         compare: `ids` finds results by the ids of input records. `all` compares all results, and
             `last` the last one of each key.
-        counts: for `ids`, the least and the greatest number of results of each record, by place.
+        counts: for `ids`, the least and the greatest number of results of each record, by sink.
         results: those of the first run.
         ignored: the fields that are not compared, each with the name of its rule in `omissions.py`.
         totals: ignored fields that depend on the order of the input, but whose last value for
@@ -49,7 +54,7 @@ class Baseline(Struct):
     """
 
     topics: list[str]
-    places: list[str]
+    sinks: list[str]
     compare: Literal["ids", "all", "last"] = "ids"
     usage: KafkaUsage = field(default_factory=KafkaUsage)
     counts: dict[str, dict[str, tuple[int, int]]] = {}
@@ -69,9 +74,9 @@ class Baseline(Struct):
     remarks: list[str] = []
 
     @property
-    def outputs(self) -> list[str]:
+    def output_topics(self) -> list[str]:
         """The topics with results."""
-        return [place for place in self.places if " " not in place]
+        return [sink for sink in self.sinks if " " not in sink]
 
     @property
     def intermediate_topics(self) -> list[str]:
@@ -79,20 +84,21 @@ class Baseline(Struct):
         return [
             topic
             for topic in self.usage.fetched
-            if topic not in (*self.places, *self.dead_letter_topics) and not is_own_topic(topic)
+            if topic not in (*self.sinks, *self.dead_letter_topics)
+            and not is_internal_topic(topic)
         ]
 
     @property
-    def spreadable(self) -> list[str]:
+    def repartitionable_topics(self) -> list[str]:
         """The topics with results that a run may give more partitions, because no order counts."""
-        fixed = {*self.usage.created, *self.usage.fetched, *(e.place for e in self.sums)}
+        fixed = {*self.usage.created, *self.usage.fetched, *(total.sink for total in self.sums)}
         is_unordered = self.compare == "ids" and not self.totals
-        return [topic for topic in self.outputs if is_unordered and topic not in fixed]
+        return [topic for topic in self.output_topics if is_unordered and topic not in fixed]
 
     @property
-    def is_log(self) -> bool:
+    def has_only_log_sinks(self) -> bool:
         """True if the results are lines among others that the application prints."""
-        return all(place in LOGS.values() for place in self.places)
+        return all(sink in LOGS.values() for sink in self.sinks)
 
     @property
     def shows_early_commits(self) -> bool:
@@ -108,7 +114,7 @@ class Baseline(Struct):
             and not (usage.transactional or usage.in_memory)
         )
 
-    def ignore(self, rule: str, fields: Iterable[str]) -> None:
+    def ignore_fields(self, rule: str, fields: Iterable[str]) -> None:
         """Leave fields out of the comparison. A field keeps the first rule that applied to it."""
         self.ignored = dict.fromkeys(fields, rule) | self.ignored
 
@@ -117,53 +123,61 @@ class Baseline(Struct):
         return replace(
             self,
             counts={name: counts for name, counts in self.counts.items() if name in records},
-            results=[r for r in self.results if all(name in records for name in self.names(r))],
+            results=[
+                r
+                for r in self.results
+                if all(name in records for name in self.record_ids_of(r))
+            ],
         )
 
-    def repeated(self, results: Iterable[AppResult]) -> list[str]:
+    def duplicated_records(self, results: Iterable[AppResult]) -> list[str]:
         """Return the records that have more results than without faults."""
-        by_record = self.by_record(results)
+        by_record = self.group_by_record(results)
         return [
             name
             for name, counts in self.counts.items()
-            if any(len(by_record[name][place]) > most for place, (_, most) in counts.items())
+            if any(len(by_record[name][sink]) > most for sink, (_, most) in counts.items())
         ]
 
-    def names(self, result: AppResult) -> tuple[str, ...]:
+    def record_ids_of(self, result: AppResult) -> tuple[str, ...]:
         """Return the input records that a result belongs to, as far as they are known."""
         if self.compare == "ids":
             return _ids_in(tuple(self.topics), result.text)
         owner = self.owners.get(fingerprint(result, self.ignored))
         return () if owner is None else (owner,)
 
-    def names_in(self, results: Iterable[AppResult]) -> set[str]:
+    def record_ids_in(self, results: Iterable[AppResult]) -> set[str]:
         """Return the input records that any of the results belongs to."""
-        return {name for each in results for name in self.names(each)}
+        return {name for result in results for name in self.record_ids_of(result)}
 
-    def relevant(self, results: Iterable[AppResult]) -> list[AppResult]:
+    def relevant_results(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the results that count."""
-        found = [each for each in results if each.place in self.places]
+        in_sinks = [result for result in results if result.sink in self.sinks]
         if self.compare == "ids":
-            return [each for each in found if self.names(each)]
+            return [result for result in in_sinks if self.record_ids_of(result)]
         return [
-            each
-            for each in found
-            if each.place == COMMAND or fingerprint(each, self.ignored) not in self.startup
+            result
+            for result in in_sinks
+            if result.sink == COMMAND or fingerprint(result, self.ignored) not in self.startup
         ]
 
-    def by_record(self, results: Iterable[AppResult]) -> dict[str, dict[str, list[AppResult]]]:
-        """Return the results that count, by input record and place."""
-        found: dict[str, dict[str, list[AppResult]]] = defaultdict(lambda: defaultdict(list))
-        for each in self.relevant(results):
-            for name in self.names(each):
-                found[name][each.place].append(each)
-        return found
+    def group_by_record(
+        self, results: Iterable[AppResult]
+    ) -> dict[str, dict[str, list[AppResult]]]:
+        """Return the results that count, by input record and sink."""
+        grouped: dict[str, dict[str, list[AppResult]]] = defaultdict(lambda: defaultdict(list))
+        for result in self.relevant_results(results):
+            for name in self.record_ids_of(result):
+                grouped[name][result.sink].append(result)
+        return grouped
 
     def dead_letters(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the records that the application put aside instead of processing them."""
-        return [each for each in results if each.place in self.dead_letter_topics]
+        return [result for result in results if result.sink in self.dead_letter_topics]
 
-    def lacking(self, results: Iterable[AppResult], records: Iterable[str]) -> list[str]:
+    def records_lacking_results(
+        self, results: Iterable[AppResult], records: Iterable[str]
+    ) -> list[str]:
         """Return those of the records that have too few results and no dead letter.
 
         Results without ids are compared as a whole; `SOME_RESULT` then stands for what is missing.
@@ -172,29 +186,32 @@ class Baseline(Struct):
         if self.compare != "ids":
             missing, extra = self.differences(results)
             is_whole = not missing or (
-                self.is_state and all_higher(missing, extra, self.ignored)
+                self.compares_state and are_all_totals_higher(missing, extra, self.ignored)
             )
             return [] if is_whole else [SOME_RESULT]
-        found = self.by_record(results)
-        aside = self.names_in(self.dead_letters(results))
+        by_record = self.group_by_record(results)
+        dead_lettered = self.record_ids_in(self.dead_letters(results))
         return [
             name
             for name in records
-            if name not in aside and self.short_place(name, found[name]) is not None
+            if name not in dead_lettered
+            and self.sink_lacking_results(name, by_record[name]) is not None
         ]
 
-    def short_place(self, record: str, found: dict[str, list[AppResult]]) -> str | None:
-        """Return a place in which a record has too few results.
+    def sink_lacking_results(
+        self, record: str, by_sink: dict[str, list[AppResult]]
+    ) -> str | None:
+        """Return a sink in which a record has too few results.
 
         One line of a log is enough, because another line may report the commit.
         """
-        for place, (least, _) in self.counts.get(record, {}).items():
-            if len(found.get(place, ())) < (min(least, 1) if place in LOGS.values() else least):
-                return place
+        for sink, (least, _) in self.counts.get(record, {}).items():
+            if len(by_sink.get(sink, ())) < (min(least, 1) if sink in LOGS.values() else least):
+                return sink
         return None
 
     @property
-    def is_state(self) -> bool:
+    def compares_state(self) -> bool:
         """True if the compared results are a state, in which a repeat changes values."""
         return self.compare == "last" or self.overwrites
 
@@ -207,49 +224,58 @@ class Baseline(Struct):
             totals: compare the last result of each key with the fields in `totals`.
         """
         expected = self.results
-        found = self.relevant(results)
+        actual = self.relevant_results(results)
         ignored = self.ignored.keys() - (self.totals if totals else ())
         if totals or self.compare == "last":
-            expected = last_results(expected)
-            found = last_results(found)
-        return subtract_results(expected, found, ignored), subtract_results(
-            found, expected, ignored
+            expected = last_result_per_key(expected)
+            actual = last_result_per_key(actual)
+        return subtract_results(expected, actual, ignored), subtract_results(
+            actual, expected, ignored
         )
 
-    def nameless(
-        self, results: Iterable[AppResult], places: Collection[str]
+    def results_without_id(
+        self, results: Iterable[AppResult], sinks: Collection[str]
     ) -> list[AppResult]:
         """Return the results without an id: all rows of `--results`, or the last one of each key."""
-        found = [each for each in results if each.place in places and not self.names(each)]
-        rows = [each for each in found if each.place == COMMAND]
-        return rows + last_results(each for each in found if each.place != COMMAND)
+        without_id = [
+            result
+            for result in results
+            if result.sink in sinks and not self.record_ids_of(result)
+        ]
+        rows = [result for result in without_id if result.sink == COMMAND]
+        return rows + last_result_per_key(
+            result for result in without_id if result.sink != COMMAND
+        )
 
     def changed_sums(
         self, results: Iterable[AppResult]
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the totals without an id that are missing, and those that took their place."""
         ignored = self.sums_ignored
-        found = self.nameless(results, {e.place for e in self.sums})
-        missing = subtract_results(self.sums, found, ignored)
-        extra = subtract_results(found, self.sums, ignored)
-        old, new = (Counter(shape_of(e, ignored) for e in each) for each in (missing, extra))
+        actual = self.results_without_id(results, {total.sink for total in self.sums})
+        missing = subtract_results(self.sums, actual, ignored)
+        extra = subtract_results(actual, self.sums, ignored)
+        old, new = (
+            Counter(non_numeric_shape(result, ignored) for result in side)
+            for side in (missing, extra)
+        )
         # A total for each minute or batch can be spread over more results than without faults.
         shapes = {shape for shape in old if new[shape] <= old[shape]}
         return (
-            [each for each in missing if shape_of(each, ignored) in shapes],
-            [each for each in extra if shape_of(each, ignored) in shapes],
+            [result for result in missing if non_numeric_shape(result, ignored) in shapes],
+            [result for result in extra if non_numeric_shape(result, ignored) in shapes],
         )
 
 
 def subtract_results(
-    ones: list[AppResult], others: list[AppResult], ignored: Collection[str]
+    results: list[AppResult], others: list[AppResult], ignored: Collection[str]
 ) -> list[AppResult]:
     """Return those of the first results that have no counterpart among the others."""
-    left = Counter(fingerprint(each, ignored) for each in others)
-    found = []
-    for each in ones:
-        mark = fingerprint(each, ignored)
-        left[mark] -= 1
-        if left[mark] < 0:
-            found.append(each)
-    return found
+    remaining = Counter(fingerprint(result, ignored) for result in others)
+    unmatched = []
+    for result in results:
+        mark = fingerprint(result, ignored)
+        remaining[mark] -= 1
+        if remaining[mark] < 0:
+            unmatched.append(result)
+    return unmatched

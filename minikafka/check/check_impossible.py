@@ -53,7 +53,7 @@ def refusing_invalid_input() -> Iterator[None]:
 read_user_file = refusing_invalid_input()(read_text)
 
 
-def error_fix(output: Sequence[str]) -> str:
+def suggest_error_fix(output: Sequence[str]) -> str:
     """Return the fix for the errors that a program printed for its input.
 
     The input is blamed only if an error is that of a parser or of a missing field.

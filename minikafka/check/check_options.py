@@ -156,7 +156,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     @property
     def topics(self) -> dict[str, int]:
         """The topics of `--topic`, as {name: number of partitions}."""
-        return dict(map(_topic, self.topic))
+        return dict(map(_parse_topic_option, self.topic))
 
     @property
     def configs(self) -> dict[str, str]:
@@ -196,8 +196,8 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     @property
     def receiver_port(self) -> int | None:
         """The port of the HTTP receiver, or 0 for any; None if requests are not the results."""
-        found = _RECEIVER.fullmatch((self.results or "").strip())
-        return None if found is None else int(found[1] or 0)
+        match = _RECEIVER.fullmatch((self.results or "").strip())
+        return None if match is None else int(match[1] or 0)
 
     @property
     def results_command(self) -> str | None:
@@ -219,13 +219,13 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
 
     def pairs(self, option: str) -> list[tuple[str, str]]:
         """Return the names and values of `env`, `header` or `config`."""
-        found = []
+        pairs = []
         for text in getattr(self, option):
             name, equals, value = text.partition("=")
             if not equals or not name.strip():
                 raise CheckImpossible(f"--{option} must look like NAME=VALUE, not {text!r}")
-            found.append((name.strip(), value))
-        return found
+            pairs.append((name.strip(), value))
+        return pairs
 
     def path(self, name: str) -> Path:
         """Return the path of a file that an option names."""
@@ -248,9 +248,12 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     def relayed(self) -> dict[str, tuple[str, int]]:
         """The host and the port of each `{via:…}` and `{via_port:…}`, by its name."""
         servers = {}
-        if any(re.search(r"\{via(_port)?:[^{}\s]*\{", text or "") for text in self._texts()):
+        if any(
+            re.search(r"\{via(_port)?:[^{}\s]*\{", text or "")
+            for text in self._texts_with_placeholders()
+        ):
             raise CheckImpossible("{via:HOST:PORT} needs a fixed port, not a placeholder")
-        for name in filter(lambda name: ":" in name, names_in(self._texts())):
+        for name in filter(lambda name: ":" in name, names_in(self._texts_with_placeholders())):
             match = _VIA.fullmatch(name)
             if match is None or not 0 < int(match[2]) < 65_536:
                 raise CheckImpossible(
@@ -259,13 +262,13 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
             servers[name] = match[1] or "localhost", int(match[2])
         return servers
 
-    def _texts(self) -> list[str | None]:
+    def _texts_with_placeholders(self) -> list[str | None]:
         files = (read_user_file(self.path(name), "--file") for name in self.file)
         return [*self.program, *self.env, *(getattr(self, name) for name in _COMMANDS), *files]
 
     def uses(self, placeholder: str) -> bool:
         """Return True if an argument, a variable, a file or a command has the placeholder."""
-        return placeholder in names_in(self._texts())
+        return placeholder in names_in(self._texts_with_placeholders())
 
     def password_mask(self, *, is_shared: bool = False) -> Callable[[str], str]:
         """Return a function that removes the passwords of these options from a text.
@@ -290,9 +293,9 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
             if name in _NOT_REPEATED or value in (getattr(stored, name), None, False):
                 continue
             flag = "--" + name.replace("_", "-")
-            for each in value if isinstance(value, tuple) else [value]:
-                text = f"{each:g}" if isinstance(each, float) else str(each)
-                words += [flag] if each is True else [flag, text]
+            for item in value if isinstance(value, tuple) else [value]:
+                text = f"{item:g}" if isinstance(item, float) else str(item)
+                words += [flag] if item is True else [flag, text]
         words += ["--episode" if isinstance(selection, str) else "--seed", str(selection)]
         if self.program != stored.program:
             words += ["--", *self.program]
@@ -317,11 +320,11 @@ def read_options(
     if name is not None and ":" in name:
         values["application"] = name
     elif name is not None:
-        values |= _named(name)
-    _drop_rivals(values, given)
+        values |= _read_pyproject_check(name)
+    _drop_conflicting_options(values, given)
     for option, value in given.items():
         if value is not None:
-            values[option] = _plain(option, value, "the check")
+            values[option] = _normalize_option_value(option, value, "the check")
     if "application" in values:
         module, colon, function = str(values["application"]).partition(":")
         values["application"] = (
@@ -330,8 +333,8 @@ def read_options(
     try:
         options = msgspec.convert(values, CheckOptions)
     except msgspec.ValidationError as error:
-        why, _, place = str(error).partition(" - at `$.")
-        flag = re.split(r"\W", place)[0].replace("_", "-")
+        why, _, field_path = str(error).partition(" - at `$.")
+        flag = re.split(r"\W", field_path)[0].replace("_", "-")
         why = f"must be {_CHOICES[flag]}" if flag in _CHOICES else f"is wrong: {why}"
         raise CheckImpossible(f"--{flag} {why}") from error
     if whole:
@@ -342,7 +345,7 @@ def read_options(
     return options
 
 
-def _drop_rivals(values: dict[str, Any], given: Mapping[str, Any]) -> None:
+def _drop_conflicting_options(values: dict[str, Any], given: Mapping[str, Any]) -> None:
     """Remove the stored options that contradict a given one."""
     if given.get("episode") is not None and given.get("runs") is not None:
         raise CheckImpossible("--episode runs once: leave out --runs")
@@ -351,7 +354,7 @@ def _drop_rivals(values: dict[str, Any], given: Mapping[str, Any]) -> None:
             values.pop(rival, None)
 
 
-def _named(name: str) -> dict[str, Any]:
+def _read_pyproject_check(name: str) -> dict[str, Any]:
     """Return the options of a table in the nearest `pyproject.toml` that has checks."""
     here = Path.cwd()
     for path in (folder / PROJECT_FILE for folder in (here, *here.parents)):
@@ -363,12 +366,14 @@ def _named(name: str) -> dict[str, Any]:
         if not tables:
             continue
         if not isinstance(tables.get(name), dict):
-            names = [each for each, table in tables.items() if isinstance(table, dict)]
+            names = [key for key, table in tables.items() if isinstance(table, dict)]
             fix = f"its checks are: {', '.join(names)}" if names else "give the table a name"
             raise CheckImpossible(f"{path} has no [tool.minikafka.check.{name}]; {fix}")
         where = f"[tool.minikafka.check.{name}]"
         table = {key.replace("-", "_"): value for key, value in tables[name].items()}
-        values = {key: _plain(key, value, where) for key, value in table.items()}
+        values = {
+            key: _normalize_option_value(key, value, where) for key, value in table.items()
+        }
         folder = path.parent / str(values.get("folder", "."))
         return {**values, "name": name, "folder": str(folder)}
     raise CheckImpossible(
@@ -377,7 +382,7 @@ def _named(name: str) -> dict[str, Any]:
     )
 
 
-def _plain(option: str, value: Any, where: str) -> Any:
+def _normalize_option_value(option: str, value: Any, where: str) -> Any:
     """Return a value in the form of the command line: tables and single values become lists."""
     if option not in CheckOptions.__struct_fields__ or option == "name":
         hint = did_you_mean(option, CheckOptions.__struct_fields__[1:])
@@ -390,20 +395,20 @@ def _plain(option: str, value: Any, where: str) -> Any:
         except ValueError as error:
             raise CheckImpossible(f"program of {where} is no command line: {error}") from error
     if isinstance(value, Mapping) and option in (*PAIR_OPTIONS, "topic"):
-        between = ":" if option == "topic" else "="
-        return [f"{name}{between}{config_text(each)}" for name, each in value.items()]
+        separator = ":" if option == "topic" else "="
+        return [f"{name}{separator}{config_text(item)}" for name, item in value.items()]
     if getattr(CheckOptions(), option) != ():
         return value.strip().lower() if option in _LOWER and isinstance(value, str) else value
     values = value if isinstance(value, list | tuple) else [value]
-    values = [str(each) if isinstance(each, os.PathLike | int) else each for each in values]
+    values = [str(item) if isinstance(item, os.PathLike | int) else item for item in values]
     if option in _LOWER:
-        names = (name for each in values for name in str(each).split(","))
+        names = (name for item in values for name in str(item).split(","))
         plain = (name.strip().lower().replace("_", "-") for name in names)
         return ["power" if name == "power-loss" else name for name in plain]  # an alias
     return values
 
 
-def _topic(text: str) -> tuple[str, int]:
+def _parse_topic_option(text: str) -> tuple[str, int]:
     name, colon, partitions = (part.strip() for part in text.partition(":"))
     is_count = partitions.isdecimal() and 0 < int(partitions) <= 100
     if not re.fullmatch(TOPIC, name) or (colon and not is_count):
@@ -424,7 +429,7 @@ def _check_application(options: CheckOptions) -> None:
         )
     if not os.path.isdir(options.folder):
         raise CheckImpossible(f"the folder {options.folder} does not exist")
-    configs = {name: each for name, each in options.configs.items() if name != RELEASE}
+    configs = {name: value for name, value in options.configs.items() if name != RELEASE}
     if unknown := unknown_configs(configs if options.program else options.configs):
         raise CheckImpossible(f"--config: Kafka has no {', '.join(unknown)}")
     for name in filter(None, (options.junit, options.report)):
@@ -433,7 +438,8 @@ def _check_application(options: CheckOptions) -> None:
     if options.program:
         return
     given = [name for name in _OF_PROCESSES if getattr(options, name)]
-    given += ["results"] if options.results and not options.stream else []
+    if options.results and not options.stream:
+        given.append("results")
     given += [
         f"{{{name}}}"
         for name in ("http", "dir", "instance", *options.relayed)
@@ -455,9 +461,13 @@ def _check_input(options: CheckOptions) -> None:
     if both := [name for name in options.dead_letters if name in options.output]:
         raise CheckImpossible(f"{both[0]} is named by --output and --dead-letters: choose one")
     options.pairs("header")
-    made = [name for name in ("input", "key", "header", "schema") if getattr(options, name)]
-    if options.feed and made:
-        raise CheckImpossible(f"leave out --{made[0]}: --feed writes the input records")
+    record_options = [
+        name for name in ("input", "key", "header", "schema") if getattr(options, name)
+    ]
+    if options.feed and record_options:
+        raise CheckImpossible(
+            f"leave out --{record_options[0]}: --feed writes the input records"
+        )
     of_topics = [name for name in ("topic", "key", "schema", "feed") if getattr(options, name)]
     if options.request_target and of_topics:
         raise CheckImpossible(

@@ -48,7 +48,7 @@ def run_check(name: str | None = None, **options: Any) -> Verdict:
     """
     __tracebackhide__ = True
     try:
-        verdict = verdict_for(read_options(name, options))
+        verdict = execute_check(read_options(name, options))
     except CheckImpossible as error:
         if error.output:
             error.add_note("\n".join(error.output))
@@ -115,7 +115,7 @@ def check_application(
     )
 
 
-def verdict_for(
+def execute_check(
     options: CheckOptions, progress: Progress | None = None, drive: Drive | None = None
 ) -> Verdict:
     """Run a check, and write the files that the options name.
@@ -131,13 +131,13 @@ def verdict_for(
     if options.program:
         from minikafka.check.program_check import ProgramCheck
 
-        check = ProgramCheck(options, progress, drive or _run_beside)
+        check = ProgramCheck(options, progress, drive or _run_in_new_loop)
     else:
         from minikafka.check.simulated.application_check import ApplicationCheck
 
-        check = ApplicationCheck(options, progress, drive or _run_beside)
+        check = ApplicationCheck(options, progress, drive or _run_in_new_loop)
 
-    def finished(verdict: Verdict) -> Verdict:
+    def finalize_verdict(verdict: Verdict) -> Verdict:
         seconds = time.monotonic() - began_s  # noqa: TID251
         verdict = replace(verdict, remarks=[*remarks, *verdict.remarks], seconds=seconds)
         write_files(options, verdict)
@@ -146,9 +146,10 @@ def verdict_for(
     try:
         verdict = check.run()
     except CheckImpossible as error:
-        error.output += [f"Remark: {each}" for each in remarks]
+        error.output += [f"Remark: {remark}" for remark in remarks]
         mask = options.password_mask()
-        error.args, error.output = (mask(str(error)),), list(map(mask, error.output))
+        error.args = (mask(str(error)),)
+        error.output = list(map(mask, error.output))
         write_files(options, error)
         raise
     except KeyboardInterrupt:
@@ -156,11 +157,11 @@ def verdict_for(
         if (partial := check.verdict_so_far()) is None:
             write_files(options, CheckImpossible("the check was interrupted"))
             raise CheckInterrupted(None) from None
-        raise CheckInterrupted(finished(replace(partial, interrupted=True))) from None
-    return finished(verdict)
+        raise CheckInterrupted(finalize_verdict(replace(partial, interrupted=True))) from None
+    return finalize_verdict(verdict)
 
 
-def _run_beside(work: Coroutine[Any, Any, Any]) -> Any:
+def _run_in_new_loop(work: Coroutine[Any, Any, Any]) -> Any:
     """Run a coroutine; in a thread if the caller is an async test."""
     try:
         asyncio.get_running_loop()

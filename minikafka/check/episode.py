@@ -79,7 +79,7 @@ class Episode(NamedTuple):
         return "kill" if self.name.startswith("kill-") else self.name.partition(".")[0]
 
     @property
-    def step(self) -> str:
+    def kill_step(self) -> str:
         """`fetch`, `result` or `commit` for a kill that is aimed at such a step, and otherwise ""."""
         return (
             self.name.partition(".")[0].split("-")[2] if self.name.startswith("kill-") else ""
@@ -88,8 +88,8 @@ class Episode(NamedTuple):
     @property
     def faults(self) -> list[str]:
         """Its faults in the words of a verdict, such as `a kill after a commit`."""
-        if self.step:
-            return [f"{FAULTS['kill']} {self.name.split('-')[1]} a {self.step}"]
+        if self.kill_step:
+            return [f"{FAULTS['kill']} {self.name.split('-')[1]} a {self.kill_step}"]
         if not self.is_generated:
             return [FAULTS[self.fault]]
         if not self.fate:
@@ -98,36 +98,36 @@ class Episode(NamedTuple):
         return [first, SECOND_EVENTS[self.event][1]] if self.event else [first]
 
     @property
-    def words(self) -> str:
+    def description(self) -> str:
         """For example `a refused result and a rebalance`."""
         return " and ".join(self.faults)
 
 
-def _event(name: str) -> Episode:
+def _event_only_episode(name: str) -> Episode:
     return Episode(name, event=name)
 
 
 NAMED: Mapping[Episode, tuple[str, ...]] = {
-    _event("kill-after-commit"): (),
+    _event_only_episode("kill-after-commit"): (),
     Episode("stop", "hold", "stop"): ALL_SINKS,
     Episode("lose-response", "lose-response"): ("topic",),
-    _event("kill-after-result"): ("topic", "receiver"),
+    _event_only_episode("kill-after-result"): ("topic", "receiver"),
     Episode("refuse", "error"): ("topic",),
     Episode("store-down", "outage"): ("receiver", "relay", "sqlite"),
-    _event("kill-after-fetch"): (),
-    _event("abort-input"): (),
+    _event_only_episode("kill-after-fetch"): (),
+    _event_only_episode("abort-input"): (),
     Episode("kill-before-result", "hold", "kill"): ALL_SINKS,
     Episode("slow-result", "slow", "kill"): ALL_SINKS,
-    _event("kill-before-commit"): (),
+    _event_only_episode("kill-before-commit"): (),
     Episode("http-503", "error"): ("receiver",),
     Episode("store-cut", "lose-response"): ("receiver", "relay"),
-    _event("lost-disk"): (),
-    _event("power"): ("topic",),
-    _event("second-instance"): (),
-    _event("pause"): (),
-    _event("refuse-commit"): (),
-    _event("bad-record"): (),
-    _event("rolling-restart"): (),
+    _event_only_episode("lost-disk"): (),
+    _event_only_episode("power"): ("topic",),
+    _event_only_episode("second-instance"): (),
+    _event_only_episode("pause"): (),
+    _event_only_episode("refuse-commit"): (),
+    _event_only_episode("bad-record"): (),
+    _event_only_episode("rolling-restart"): (),
     Episode("kill-before-fetch", event="kill-before-fetch", position="start"): (),
 }
 """The episodes that consecutive seeds select, with the kinds of sink that each one needs.

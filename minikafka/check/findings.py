@@ -133,24 +133,31 @@ class RunOutcome(Struct, frozen=True):
     findings: list[Finding]
 
 
-def merged_findings(findings: Iterable[Finding]) -> list[Finding]:
+def merge_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings of all runs, each cause once, the worst first."""
-    found: dict[object, list[Finding]] = {}
-    for each in findings:
-        found.setdefault(each.identity, []).append(each)
+    by_identity: dict[object, list[Finding]] = {}
+    for finding in findings:
+        by_identity.setdefault(finding.identity, []).append(finding)
     merged = [
         replace(
-            min(same, key=lambda each: (len(each.faults), len(each.story), each.seed)),
-            records=sum(each.records for each in same),
-            seeds=sorted({each.seed for each in same}),
-            episodes=sorted({each.episode for each in same} - {""}),
+            min(
+                same,
+                key=lambda finding: (len(finding.faults), len(finding.story), finding.seed),
+            ),
+            records=sum(finding.records for finding in same),
+            seeds=sorted({finding.seed for finding in same}),
+            episodes=sorted({finding.episode for finding in same} - {""}),
         )
-        for same in found.values()
+        for same in by_identity.values()
     ]
     order = list(_WORDS)
     return sorted(
         merged,
-        key=lambda each: (not each.is_avoidable, order.index(each.anomaly), -each.records),
+        key=lambda finding: (
+            not finding.is_avoidable,
+            order.index(finding.anomaly),
+            -finding.records,
+        ),
     )
 
 
@@ -158,10 +165,10 @@ def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -
     """Return e.g. `3 records lost in 2 runs`; without a unit, only the records are counted."""
     parts = []
     for anomaly, word in _WORDS.items():
-        same = [each for each in findings if each.anomaly == anomaly]
+        same = [finding for finding in findings if finding.anomaly == anomaly]
         if same:
             noun = "result" if anomaly == "different" else "record"
-            records = format_count(sum(each.records for each in same), noun)
+            records = format_count(sum(finding.records for finding in same), noun)
             count = len({label for finding in same for label in finding.labels})
             parts.append(
                 f"{records} {word}" + (f" in {format_count(count, unit)}" if unit else "")

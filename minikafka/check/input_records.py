@@ -42,13 +42,13 @@ class CheckInput(Struct, frozen=True):
     schemas: list[InputSchema] = []
 
 
-def record_names(topics: Iterable[str], text: str) -> tuple[str, ...]:
+def find_record_ids(topics: Iterable[str], text: str) -> tuple[str, ...]:
     """Return the ids of records of these topics that a text names by id or UUID, in any case."""
     pattern, prefixes = _id_pattern(tuple(topics))
-    found = (f"{prefixes[word.lower()]}-{number}" for word, number in pattern.findall(text))
+    by_id = (f"{prefixes[word.lower()]}-{number}" for word, number in pattern.findall(text))
     uuids = (uuid.replace("-", "").lower() for uuid in _UUID.findall(text))
     by_uuid = (_ids_by_uuid(prefix).get(uuid) for uuid in uuids for prefix in prefixes.values())
-    return tuple(dict.fromkeys([*found, *filter(None, by_uuid)]))
+    return tuple(dict.fromkeys([*by_id, *filter(None, by_uuid)]))
 
 
 @lru_cache(maxsize=128)
@@ -61,7 +61,7 @@ def _ids_by_uuid(prefix: str) -> dict[str, str]:
 def _id_pattern(topics: tuple[str, ...]) -> tuple[re.Pattern[str], dict[str, str]]:
     words = [record_name(topic, 0).removesuffix("-0") for topic in topics] or ["record"]
     pattern = rf"(?<![\w-])({'|'.join(map(re.escape, words))})-(\d+)(?!\w)"
-    return re.compile(pattern, re.ASCII | re.IGNORECASE), {each.lower(): each for each in words}
+    return re.compile(pattern, re.ASCII | re.IGNORECASE), {word.lower(): word for word in words}
 
 
 @refusing_invalid_input()
@@ -82,7 +82,7 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
     return sources
 
 
-def input_of(
+def build_input(
     options: CheckOptions, sources: Sequence[InputSource], topics: Mapping[str, int]
 ) -> CheckInput:
     """Return the input records, before a schema encodes them.
@@ -90,8 +90,8 @@ def input_of(
     Args:
         topics: the topics that the application reads, beside those of the sources.
     """
-    topics = {**{each.topic: PARTITIONS for each in sources if each.topic}, **topics}
-    own = {each.topic for each in sources}
+    topics = {**{source.topic: PARTITIONS for source in sources if source.topic}, **topics}
+    own = {source.topic for source in sources}
     others = [name for name in topics if name not in own] or list(topics)
     maker = RecordMaker(
         topics, "{id}" if options.key is None else options.key, options.pairs("header")
@@ -107,10 +107,12 @@ def input_of(
         else:
             files.append([(names[0], line) for line in source.lines])
     # The files advance together, as their topics did.
-    placed = [(n / len(file), each) for file in files for n, each in enumerate(file)]
-    records = [maker.of_line(*each) for _, each in sorted(placed, key=lambda pair: pair[0])]
-    count = options.records or RECORDS
-    made = [
-        maker.of_template(*each) for each in islice(cycle(templates), count + SPARE_RECORDS)
+    by_progress = [(n / len(file), entry) for file in files for n, entry in enumerate(file)]
+    records = [
+        maker.of_line(*entry) for _, entry in sorted(by_progress, key=lambda pair: pair[0])
     ]
-    return CheckInput(topics, records + made[:count], made[count:])
+    count = options.records or RECORDS
+    generated = [
+        maker.of_template(*entry) for entry in islice(cycle(templates), count + SPARE_RECORDS)
+    ]
+    return CheckInput(topics, records + generated[:count], generated[count:])

@@ -31,7 +31,7 @@ _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
 
-async def encoded_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
+async def encode_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
     """Return the input with the schemas of `--schema`, and with values that they encode.
 
     Raises:
@@ -40,29 +40,31 @@ async def encoded_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
     if not options.schema:
         return plain
     with refusing_invalid_input():
-        given = dict(
+        schema_names = dict(
             split_topic_prefix(text, plain.topics, "--schema") for text in options.schema
         )
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}
         for topic in plain.topics:
-            name = given.get(topic, given.get(None))
+            name = schema_names.get(topic, schema_names.get(None))
             if name is not None:
-                found = _MESSAGE.fullmatch(name.strip())
-                path = options.path(found[1] if found else name)
-                message = found[2] if found else None
+                match = _MESSAGE.fullmatch(name.strip())
+                path = options.path(match[1] if match else name)
+                message = match[2] if match else None
                 with refusing_invalid_input():
                     encoders[topic] = await schemas.encoder(f"{topic}-value", path, message)
     return CheckInput(
         plain.topics,
-        [_encoded(each, encoders) for each in plain.records],
-        [_encoded(each, encoders) for each in plain.spare],
+        [_encode_record(record, encoders) for record in plain.records],
+        [_encode_record(record, encoders) for record in plain.spare],
         schemas.registered,
     )
 
 
-def _encoded(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -> InputRecord:
+def _encode_record(
+    record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]
+) -> InputRecord:
     if record.topic not in encoders or record.value is None:
         return record
     number, encode = encoders[record.topic]
@@ -87,7 +89,7 @@ def _encoded(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -
 def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
     """Return a record that refers to its schemas by the ids of another registry."""
 
-    def changed(data: bytes | None) -> bytes | None:
+    def replace_schema_id(data: bytes | None) -> bytes | None:
         number = ids.get(schema_id(data) or 0)
         return (
             data
@@ -95,10 +97,12 @@ def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
             else add_schema_id(number, data[HEADER_BYTES:])
         )
 
-    return replace(record, key=changed(record.key), value=changed(record.value))
+    return replace(
+        record, key=replace_schema_id(record.key), value=replace_schema_id(record.value)
+    )
 
 
-async def register_all(
+async def register_schemas(
     registry: RegistryClient, schemas: Iterable[InputSchema]
 ) -> dict[int, int]:
     """Register the schemas of the input; return the new id for each of their ids."""

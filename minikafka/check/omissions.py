@@ -43,17 +43,17 @@ def omission_remarks(baseline: Baseline, results: Iterable[AppResult]) -> Iterat
             fields[rule] |= compared
     for rule, names in fields.items():
         if names:
-            yield f"the values of {field_list(names)} are not compared: {REASONS[rule]} [{rule}]"
+            yield f"the values of {format_fields(names)} are not compared: {REASONS[rule]} [{rule}]"
 
 
 def _rule_for_result(baseline: Baseline, result: AppResult) -> str:
     """Return the rule that can leave out all values of a result, or ""."""
-    records = baseline.names(result)
+    records = baseline.record_ids_of(result)
     has_ids = baseline.compare == "ids"
-    counts = [baseline.counts.get(name, {}).get(result.place, (0, 0)) for name in records]
+    counts = [baseline.counts.get(name, {}).get(result.sink, (0, 0)) for name in records]
     is_total = result in baseline.sums
     applies = {
-        "log": has_ids and baseline.is_log,
+        "log": has_ids and baseline.has_only_log_sinks,
         "last-only": baseline.compare == "last",
         "batch": has_ids and len(records) > 1,
         "varying-count": any(least < most for least, most in counts),
@@ -63,10 +63,10 @@ def _rule_for_result(baseline: Baseline, result: AppResult) -> str:
     return next((rule for rule, is_true in applies.items() if is_true), "")
 
 
-def field_list(names: Iterable[str]) -> str:
+def format_fields(names: Iterable[str]) -> str:
     """Return fields as a sentence names them.
 
-    >>> field_list({"cents", "2"})
+    >>> format_fields({"cents", "2"})
     'column 2 and cents'
     """
     words = [f"column {name}" if name.isdecimal() else name for name in sorted(names)]

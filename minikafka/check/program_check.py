@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from minikafka import system
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.baseline import Baseline
-from minikafka.check.baseline_reading import SHARED_STATE, baseline_of, refuse_old_results
+from minikafka.check.baseline_reading import SHARED_STATE, derive_baseline, refuse_old_results
 from minikafka.check.check_impossible import CheckImpossible, SharedState, TopicsMissing
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
@@ -25,23 +25,26 @@ from minikafka.check.episodes.episode_choice import EpisodeChoice
 from minikafka.check.episodes.run_program import run_program
 from minikafka.check.episodes.schedule import schedule_runs
 from minikafka.check.episodes.search import EpisodeSearch
-from minikafka.check.episodes.stage import shared_portions
+from minikafka.check.episodes.stage import shared_run_portions
 from minikafka.check.findings import Finding
-from minikafka.check.input_records import CheckInput, input_of, input_sources
-from minikafka.check.input_schemas import encoded_input
+from minikafka.check.input_records import CheckInput, build_input, input_sources
+from minikafka.check.input_schemas import encode_input
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
     RECORDS_WITH_FURTHER,
     can_share_runs,
-    with_further,
-    without_further,
+    extend_baseline,
+    without_further_records,
 )
 from minikafka.check.process.program_engines import ProgramEngine, gather_all, program_engine
-from minikafka.check.process.program_input import fed_input, input_topics
+from minikafka.check.process.program_input import (
+    capture_feed_command_input,
+    discover_input_topics,
+)
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.run_findings import run_findings
-from minikafka.check.verdict import Drive, Progress, Verdict, verdict_of
+from minikafka.check.verdict import Drive, Progress, Verdict, build_verdict
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 
 JOBS_PER_CORE = 4
@@ -99,7 +102,7 @@ class ProgramCheck:
             reasons = dict.fromkeys(outcome.report.not_covered for outcome in outcomes)
             why = "; ".join(filter(None, reasons)) or "raise --runs, or choose other faults"
             raise CheckImpossible(f"no fault took place: {why}")
-        self._refuse_unknown_requests(verdict)
+        self._refuse_unverifiable_losses(verdict)
         return verdict
 
     async def _run_all(self) -> None:
@@ -109,14 +112,16 @@ class ProgramCheck:
                 "--fault stop needs SIGTERM, which this system lacks: choose other faults"
             )
         self._progress.advance("finding the input", 0)
-        self._input = _stamped(await self._find_input(), wall_ms())
+        self._input = _with_timestamps(await self._find_input(), wall_ms())
         self._progress.advance("without faults", 0)
         self._baseline = await self._find_baseline()
-        if self._may_share(self._baseline):
-            size = shared_portions(len(self._baseline.usage.located))
+        if self._can_episodes_share_runs(self._baseline):
+            size = shared_run_portions(len(self._baseline.usage.located))
             self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
         if self._capacity > 1 and not self._is_single:
-            self._jobs = self._jobs_for(self._first.usage.load * SHARED_LOAD_RATIO)
+            self._jobs = self._parallel_jobs_for_load(
+                self._first.usage.load * SHARED_LOAD_RATIO
+            )
         choice = EpisodeChoice(options, self._input, self._baseline, is_single=self._is_single)
         if not (choice.named or choice.generated):
             why = "; ".join(f"{name}: {why}" for name, why in choice.left_out.items())
@@ -124,7 +129,7 @@ class ProgramCheck:
                 f"no chosen fault fits the program ({why}): choose other faults"
             )
         self._missed = dict(choice.left_out)
-        self._search = EpisodeSearch(options, choice, self._play, self._progress)
+        self._search = EpisodeSearch(options, choice, self._play_and_judge, self._progress)
         await self._search.run(self._schedule(choice), self._jobs)
 
     def verdict_so_far(self) -> Verdict | None:
@@ -137,10 +142,10 @@ class ProgramCheck:
             *self._baseline.remarks,
             *self._remarks,
             *dict.fromkeys(search.remarks()),
-            *self._late_remark(finding for run in judged for finding in run.findings),
+            *self._suggest_late_option(finding for run in judged for finding in run.findings),
         ]
         missed = self._missed | search.not_covered
-        verdict = verdict_of(self._options, self._baseline.basis, judged, remarks, missed)
+        verdict = build_verdict(self._options, self._baseline.basis, judged, remarks, missed)
         return dataclasses.replace(verdict, runs=search.runs)
 
     # --- without faults ------------------------------------------------------------------------
@@ -148,32 +153,36 @@ class ProgramCheck:
     async def _find_input(self) -> CheckInput:
         options = self._options
         if options.feed is not None:
-            return await self._engine.call(fed_input, options, _run_number())
+            return await self._engine.call(
+                capture_feed_command_input, options, _next_run_number()
+            )
         sources = input_sources(options)
         topics = options.topics
         if options.request is not None:
-            if any(each.topic for each in sources):
+            if any(source.topic for source in sources):
                 raise CheckImpossible("--input names a topic, but --request sends the records")
-            return CheckInput({}, input_of(options, sources, {"request": 1}).records)
+            return CheckInput({}, build_input(options, sources, {"request": 1}).records)
         # Mistakes of the template show before the program is started to find its topics.
-        known = topics or {each.topic: 1 for each in sources if each.topic}
-        if not topics and not (sources and all(each.topic for each in sources)):
-            if options.schema and not any("=" in each for each in options.schema):
-                await encoded_input(options, input_of(options, sources, known or {"input": 1}))
-            topics = await self._engine.call(input_topics, options, _run_number())
+        known = topics or {source.topic: 1 for source in sources if source.topic}
+        if not topics and not (sources and all(source.topic for source in sources)):
+            if options.schema and not any("=" in schema for schema in options.schema):
+                await encode_input(
+                    options, build_input(options, sources, known or {"input": 1})
+                )
+            topics = await self._engine.call(discover_input_topics, options, _next_run_number())
             if not topics and (sources or options.schema):
                 raise CheckImpossible(
                     "the program reads no topic: leave out --input, or add --topic"
                 )
             if not topics:
                 return CheckInput()
-        return await encoded_input(options, input_of(options, sources, topics))
+        return await encode_input(options, build_input(options, sources, topics))
 
-    async def _run(self, plan: RunPlan, given: CheckInput) -> ObservedRun:
+    async def _run(self, plan: RunPlan, check_input: CheckInput) -> ObservedRun:
         plan = replace(
-            plan, number=_run_number(), topics=self._topics, is_single=self._is_single
+            plan, number=_next_run_number(), topics=self._topics, is_single=self._is_single
         )
-        return await self._engine.call(run_program, self._options, given, plan)
+        return await self._engine.call(run_program, self._options, check_input, plan)
 
     async def _find_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
@@ -189,17 +198,17 @@ class ProgramCheck:
                     raise CheckImpossible(
                         "the program asks for more than 100 topics"
                     ) from error
-        rough = baseline_of(options, topics, [first])
+        rough = derive_baseline(options, topics, [first])
         if options.request is not None and rough.compare != "ids":
             raise CheckImpossible(
                 "--request needs results with ids, to tell which requests they belong to: put {id} "
                 "into a field of --input that the results keep, and leave out --compare"
             )
-        self._jobs = self._jobs_for(first.usage.load)
-        if self._may_share(rough) and self._is_input_extensible:
+        self._jobs = self._parallel_jobs_for_load(first.usage.load)
+        if self._can_episodes_share_runs(rough) and self._is_input_extensible:
             with suppress(CheckImpossible):  # the program may know only the usual records
-                return await self._baseline_with_further(rough)
-        return (await self._run_in_other_orders(rough, self._input))[0]
+                return await self._find_extended_baseline(rough)
+        return (await self._run_with_reordered_input(rough, self._input))[0]
 
     @cached_property
     def _is_input_extensible(self) -> bool:
@@ -208,54 +217,56 @@ class ProgramCheck:
         has_templates = all(source.template is not None for source in input_sources(options))
         return has_templates and not options.feed and options.records is None
 
-    def _may_share(self, baseline: Baseline) -> bool:
+    def _can_episodes_share_runs(self, baseline: Baseline) -> bool:
         """Return True if several episodes may take place in one run."""
         options = self._options
         is_selected = (options.runs, options.seed, options.episode) != (None, None, None)
         return not is_selected and can_share_runs(baseline, self._first)
 
-    async def _baseline_with_further(self, rough: Baseline) -> Baseline:
+    async def _find_extended_baseline(self, rough: Baseline) -> Baseline:
         """Return the baseline, and extend the input with the further records that it covers."""
         usual = self._input.records
         options = replace(self._options, records=RECORDS_WITH_FURTHER)
-        plain = input_of(options, input_sources(options), self._input.topics)
-        longer = _stamped(await encoded_input(options, plain), usual[0].timestamp_ms)
-        baseline, runs = await self._run_in_other_orders(rough, longer)
-        if not self._may_share(baseline):
+        plain = build_input(options, input_sources(options), self._input.topics)
+        longer = _with_timestamps(await encode_input(options, plain), usual[0].timestamp_ms)
+        baseline, runs = await self._run_with_reordered_input(rough, longer)
+        if not self._can_episodes_share_runs(baseline):
             return baseline
         further = [record.name for record in longer.records[len(usual) :]]
-        baseline = with_further(baseline, runs, further)
+        baseline = extend_baseline(baseline, runs, further)
         count = len(baseline.counts)
         spare = [*longer.records[count:], *longer.spare][: len(longer.spare)]
         self._input = replace(longer, records=longer.records[:count], spare=spare)
         return baseline
 
-    async def _run_in_other_orders(
-        self, rough: Baseline, given: CheckInput
+    async def _run_with_reordered_input(
+        self, rough: Baseline, check_input: CheckInput
     ) -> tuple[Baseline, list[ObservedRun]]:
         """Return the baseline for the usual records, and the later runs without faults."""
         feeds: list[Literal["burst", "single"]] = ["burst"]
         if self._jobs > 1 or (rough.compare != "ids" and rough.topics):
             feeds.append("burst" if rough.compare == "ids" else "single")
-        further = len(given.records) - len(self._input.records)
+        further = len(check_input.records) - len(self._input.records)
         plans = [RunPlan("", feed=feed, further=further, baseline=rough) for feed in feeds]
 
-        def with_baseline(runs: list[ObservedRun]) -> tuple[Baseline, list[ObservedRun]]:
+        def derive_baseline_from(runs: list[ObservedRun]) -> tuple[Baseline, list[ObservedRun]]:
             usual = (
-                [without_further(run, rough, self._first.inputs) for run in runs]
+                [without_further_records(run, rough, self._first.inputs) for run in runs]
                 if further
                 else runs
             )
-            return baseline_of(self._options, rough.topics, [self._first, *usual]), runs
+            return derive_baseline(self._options, rough.topics, [self._first, *usual]), runs
 
         if self._jobs > 1:
             try:
-                return with_baseline(await gather_all(self._run(plan, given) for plan in plans))
+                return derive_baseline_from(
+                    await gather_all(self._run(plan, check_input) for plan in plans)
+                )
             except SharedState:
                 raise
             except CheckImpossible:
                 pass  # the runs below show whether the program fails by itself, too
-        outcome = with_baseline([await self._run(plan, given) for plan in plans])
+        outcome = derive_baseline_from([await self._run(plan, check_input) for plan in plans])
         if self._jobs > 1:
             self._jobs = 1
             self._is_single = True
@@ -265,17 +276,19 @@ class ProgramCheck:
             )
         return outcome
 
-    def _jobs_for(self, load: float) -> int:
+    def _parallel_jobs_for_load(self, load: float) -> int:
         """Return the number of runs that can take place at a time."""
         options = self._options
         if options.jobs is not None:
             return options.jobs
         commands = [
-            each for each in (options.before, options.after, options.results_command) if each
+            command
+            for command in (options.before, options.after, options.results_command)
+            if command
         ]
         is_shared = any(
-            not any(f"{{{name}}}" in each for name in ("dir", "run", "free_port", "address"))
-            for each in commands
+            not any(f"{{{name}}}" in command for name in ("dir", "run", "free_port", "address"))
+            for command in commands
         )
         if options.address or options.receiver_port or is_shared:
             return 1
@@ -292,7 +305,7 @@ class ProgramCheck:
         if options.episode is not None:
             return [[choice.episode_named(options.episode)]]
         if options.seed is not None:
-            return [[choice.episode_of(options.seed)]]
+            return [[choice.episode_for_seed(options.seed)]]
         wanted = choice.default_episodes()
         if options.runs is None:
             episodes = wanted[: len(options.seeds) * self._capacity]
@@ -300,7 +313,7 @@ class ProgramCheck:
                 "episodes share runs only with enough input, ids in each result, and no totals"
             )
         else:
-            episodes = list(map(choice.episode_of, options.seeds))
+            episodes = list(map(choice.episode_for_seed, options.seeds))
             why = "--runs selects only seeds"
         for episode in wanted:
             reason = why if episode.is_generated and episode not in episodes else "too few runs"
@@ -310,7 +323,7 @@ class ProgramCheck:
         start_s = next((step.at_s for step in self._first.steps if step.kind == "stored"), 0.0)
         return schedule_runs(episodes, self._capacity, self._jobs, start_s)
 
-    async def _play(
+    async def _play_and_judge(
         self, episodes: Sequence[Episode], wait_factor: float
     ) -> tuple[ObservedRun, list[Finding]]:
         baseline = self._baseline
@@ -329,7 +342,7 @@ class ProgramCheck:
             baseline = baseline.limited_to(run.inputs)
         return run, run_findings(run, baseline, self._name, episodes[0].seed)
 
-    def _late_remark(self, findings: Iterable[Finding]) -> list[str]:
+    def _suggest_late_option(self, findings: Iterable[Finding]) -> list[str]:
         """Return the limit of a loss in a program that may keep unfinished work in a server."""
         usage = self._baseline.usage
         has_server = usage.servers or any(name != SQLITE for name in usage.stores)
@@ -339,7 +352,7 @@ class ProgramCheck:
             "if the program takes up unfinished records after some time, add --late SECONDS"
         ]
 
-    def _refuse_unknown_requests(self, verdict: Verdict) -> None:
+    def _refuse_unverifiable_losses(self, verdict: Verdict) -> None:
         """Refuse to call a result lost if the check cannot know that its request was accepted."""
         causes = [finding.cause for finding in verdict.findings]
         if AnomalyCause.NOT_SENT_AGAIN in causes and self._baseline.usage.serves_requests:
@@ -350,18 +363,18 @@ class ProgramCheck:
             )
 
 
-def _run_number() -> str:
+def _next_run_number() -> str:
     """Return a value for `{run}`, which no other check on this machine has at the same time."""
     return f"{os.getpid()}{next(_RUNS):04}"
 
 
-def _stamped(given: CheckInput, now_ms: int) -> CheckInput:
+def _with_timestamps(check_input: CheckInput, now_ms: int) -> CheckInput:
     """Return the input with the same timestamps for all runs, so that windows are the same."""
     records = [
-        replace(each, timestamp_ms=now_ms) if each.timestamp_ms < 0 else each
-        for each in given.records
+        replace(record, timestamp_ms=now_ms) if record.timestamp_ms < 0 else record
+        for record in check_input.records
     ]
-    return replace(given, records=records)
+    return replace(check_input, records=records)
 
 
 def program_name(command: Sequence[str]) -> str:

@@ -43,7 +43,7 @@ _SENTENCES = {
 _ENDINGS = {
     "lost": "{record} has no result",
     "stuck": "{record} has no result, and {name} did nothing more",
-    "duplicated": "{record} has {count} results: {places}",
+    "duplicated": "{record} has {count} results: {positions}",
     "aborted-read": "{record} has a result, although its transaction was aborted",
     "reordered": "{record} has its result behind that of a later record",
 }
@@ -87,15 +87,15 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
         and (step.at_s >= episode.began_s or step.kind not in (*_OF_RUN, "refused"))
     ]
     run = replace(run, steps=own)
-    steps = _with_fault(_Selection(run, anomaly).steps(), run)
+    steps = _with_fault_steps(_Selection(run, anomaly).steps(), run)
     results = run.outputs.get(record, ())
-    places = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
+    positions = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
     ending = _ENDINGS[anomaly.name]
-    last_line = ending.format(record=record, name=name, count=len(results), places=places)
-    return _lines(steps, [last_line], anomaly, name)
+    last_line = ending.format(record=record, name=name, count=len(results), positions=positions)
+    return _format_story(steps, [last_line], anomaly, name)
 
 
-def _with_fault(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
+def _with_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
     """Add the fault of the run to the steps of a record, even if it met another record."""
     faults = [step for step in run.steps if step.kind in _FAULTS]
     if run.usage.sees_calls:  # a simulated run has several faults
@@ -120,16 +120,16 @@ def run_story(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> lis
     """
     refusal = next((step for step in steps if step.kind == "refused"), None)
     chosen = [step for step in steps if step.kind in _OF_RUN or step is refusal]
-    return _lines(chosen, ending, None, name)
+    return _format_story(chosen, ending, None, name)
 
 
-def _lines(
+def _format_story(
     steps: Sequence[RunStep],
     ending: Sequence[str],
     anomaly: ApplicationAnomaly | None,
     name: str,
 ) -> list[str]:
-    lines: Story = [(step.at_s, _sentence(step, anomaly, name)) for step in steps]
+    lines: Story = [(step.at_s, _describe_step(step, anomaly, name)) for step in steps]
     room = STORY_LINES_MAX - len(ending)
     if len(lines) > room:
         left_out = len(lines) - room + 1
@@ -142,7 +142,7 @@ def _lines(
     return story_lines(lines, ending)
 
 
-def _sentence(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:
+def _describe_step(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:
     kind: str = step.kind
     position = step.position
     offset = -1 if position is None else position.offset
@@ -178,24 +178,26 @@ class _Selection:
     def __init__(self, run: ApplicationRun, anomaly: ApplicationAnomaly) -> None:
         self._run = run
         self._anomaly = anomaly
-        self._place = run.inputs[anomaly.record][:2]
-        self._own = {index for index, step in enumerate(run.steps) if self._is_own(step)}
-        self._runs = True
+        self._partition = run.inputs[anomaly.record][:2]
+        self._own = {
+            index for index, step in enumerate(run.steps) if self._concerns_record(step)
+        }
+        self._is_running = True
         self._has_ended = False
         self._awaits_answer = False
 
-    def _is_own(self, step: RunStep) -> bool:
+    def _concerns_record(self, step: RunStep) -> bool:
         anomaly = self._anomaly
         return anomaly.record in step.records or step is anomaly.commit or step is anomaly.other
 
     def steps(self) -> list[RunStep]:
         """Return the selected steps, oldest first."""
-        first = self._first()
-        last = self._last()
+        first = self._first_step_index()
+        last = self._last_step_index()
         chosen = [
             step
             for index, step in enumerate(self._run.steps[: last + 1])
-            if (index >= first or step.kind == "stored") and self._is_wanted(index, step)
+            if (index >= first or step.kind == "stored") and self._belongs_in_story(index, step)
         ]
         # A consumer may receive a record before its producer gets the response.
         stored = [step for step in chosen if step.kind == "stored"]
@@ -204,7 +206,7 @@ class _Selection:
             stored = [step._replace(at_s=min(step.at_s, rest[0].at_s)) for step in stored]
         return stored + rest
 
-    def _first(self) -> int:
+    def _first_step_index(self) -> int:
         """Return the index of the delivery without a result, or of the record's first step."""
         first = min(self._own)
         if (
@@ -219,7 +221,7 @@ class _Selection:
                     first = index
         return first
 
-    def _last(self) -> int:
+    def _last_step_index(self) -> int:
         """Return the index of the record's last step.
 
         For a record without a result, that is the step in which the next process of the
@@ -233,40 +235,40 @@ class _Selection:
         last = max(
             [last, *(n for n, step in enumerate(steps) if step.kind in ("event", "disrupted"))]
         )
-        for index in range(self._first(), len(steps)):
+        for index in range(self._first_step_index(), len(steps)):
             ended = ended or steps[index].kind in _ENDS
             if (
                 ended
-                and index >= min(last, self._committed())
-                and self._is_resumed(steps[index])
+                and index >= min(last, self._commit_index())
+                and self._is_resume_step(steps[index])
             ):
-                return max(self._began(index), last)
+                return max(self._first_fetch_index(index), last)
         return last
 
-    def _began(self, resumed: int) -> int:
+    def _first_fetch_index(self, resumed: int) -> int:
         """Return the index of the first fetch after a step that found no committed offset."""
         steps = self._run.steps
         position = steps[resumed].position
         if position is None or position.offset >= 0:
             return resumed
         later = range(resumed + 1, len(steps))
-        return next((n for n in later if self._is_resumed(steps[n])), resumed)
+        return next((n for n in later if self._is_resume_step(steps[n])), resumed)
 
-    def _committed(self) -> int:
+    def _commit_index(self) -> int:
         """Return the index of the commit after which the record was not delivered again."""
         return next(
             (i for i in self._own if self._run.steps[i] is self._anomaly.commit), max(self._own)
         )
 
-    def _is_resumed(self, step: RunStep) -> bool:
+    def _is_resume_step(self, step: RunStep) -> bool:
         position = step.position
         return (
             step.kind in ("resumed", "sought", "began")
             and position is not None
-            and position[:2] == self._place
+            and position[:2] == self._partition
         )
 
-    def _is_wanted(self, index: int, step: RunStep) -> bool:
+    def _belongs_in_story(self, index: int, step: RunStep) -> bool:
         """Return True if the step belongs to the story. To be called for all steps, in order."""
         if index in self._own:
             if step.kind == "sent":
@@ -275,16 +277,16 @@ class _Selection:
                 self._awaits_answer = False
             return True
         if step.kind in _ENDS:
-            was_running = self._runs
-            self._runs = False
+            was_running = self._is_running
+            self._is_running = False
             self._has_ended = True
             self._awaits_answer = False
             return was_running
         if step.kind in ("signalled", "rebalanced"):
-            return self._runs
+            return self._is_running
         if step.kind == "started":
-            self._runs = True
+            self._is_running = True
             return self._has_ended
         if step.kind == "fault":
             return self._awaits_answer
-        return step.kind in ("failed", "event", "disrupted") or self._is_resumed(step)
+        return step.kind in ("failed", "event", "disrupted") or self._is_resume_step(step)

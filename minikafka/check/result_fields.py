@@ -29,21 +29,22 @@ _TIME = re.compile(
 @lru_cache(maxsize=1 << 16)
 def fields_of(result: AppResult) -> Mapping[str, str]:
     """Return the fields of a result: the paths in JSON, or else the columns, counted from 1."""
-    found = {} if result.key is None else {KEY: _TIME.sub("TIME", result.key)}
+    key_field = {} if result.key is None else {KEY: _TIME.sub("TIME", result.key)}
     if result.undecoded:
-        return found | {BYTES: result.value}
+        return key_field | {BYTES: result.value}
     text = _TIME.sub("TIME", result.value)
     try:
         document = json.loads(text) if text.lstrip().startswith(("{", "[")) else None
         if document is not None:
-            named = dict(_flattened(document, ""))
-            return found | {
-                f"value.{name}" if name in found else name: each for name, each in named.items()
+            named = dict(_flatten_json(document, ""))
+            return key_field | {
+                f"value.{name}" if name in key_field else name: value
+                for name, value in named.items()
             }
     except (ValueError, RecursionError):
         pass
     columns = re.split(r"[|\t]" if re.search(r"[|\t]", text) else r"[\s,;&]+", text.strip())
-    return found | {str(number): each.strip() for number, each in enumerate(columns, 1)}
+    return key_field | {str(number): column.strip() for number, column in enumerate(columns, 1)}
 
 
 def fields_with_times(result: AppResult) -> set[str]:
@@ -53,15 +54,15 @@ def fields_with_times(result: AppResult) -> set[str]:
     return {name for name, value in fields_of(result).items() if "TIME" in value}
 
 
-def _flattened(value: Any, path: str) -> Iterator[tuple[str, str]]:
+def _flatten_json(value: Any, path: str) -> Iterator[tuple[str, str]]:
     if isinstance(value, dict | list) and value:
-        for name, each in value.items() if isinstance(value, dict) else enumerate(value, 1):
-            yield from _flattened(each, f"{path}.{name}" if path else str(name))
+        for name, child in value.items() if isinstance(value, dict) else enumerate(value, 1):
+            yield from _flatten_json(child, f"{path}.{name}" if path else str(name))
     else:
         yield path, value if isinstance(value, str) else json.dumps(value)
 
 
-def has_name(field: str, name: str) -> bool:
+def field_matches_name(field: str, name: str) -> bool:
     """Return True if `--ignore NAME` means the field: its path, or a part of its path."""
     return f".{name.strip().lower()}." in f".{field.lower()}."
 
@@ -73,18 +74,18 @@ def fingerprint(result: AppResult, ignored: Collection[str]) -> str:
 
 @lru_cache(maxsize=1 << 16)
 def _fingerprint(result: AppResult, ignored: frozenset[str]) -> str:
-    kept = sorted(each for each in fields_of(result).items() if each[0] not in ignored)
-    return json.dumps([result.place, kept], ensure_ascii=False)
+    kept = sorted(pair for pair in fields_of(result).items() if pair[0] not in ignored)
+    return json.dumps([result.sink, kept], ensure_ascii=False)
 
 
-def last_results(results: Iterable[AppResult]) -> list[AppResult]:
+def last_result_per_key(results: Iterable[AppResult]) -> list[AppResult]:
     """Return the last result of each key. The key of a line or a request is its first field."""
     last = {}
-    for each in results:
-        fields = fields_of(each)
+    for result in results:
+        fields = fields_of(result)
         first = next((value for name, value in fields.items() if name != KEY), "")
-        is_record = each.key is not None and each.place != RECEIVER
-        last[each.place, fields.get(KEY), "" if is_record else first] = each
+        is_record = result.key is not None and result.sink != RECEIVER
+        last[result.sink, fields.get(KEY), "" if is_record else first] = result
     return list(last.values())
 
 
@@ -92,33 +93,38 @@ def differing_fields(runs: Sequence[Sequence[AppResult]]) -> set[str]:
     """Return the fields whose values are not the same in all runs, in any order."""
     values: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in runs])
     for number, results in enumerate(runs):
-        for each in results:
-            for name, value in fields_of(each).items():
+        for result in results:
+            for name, value in fields_of(result).items():
                 values[name][number][value] += 1
     return {
         name for name, (first, *others) in values.items() if any(first != o for o in others)
     }
 
 
-def all_higher(
-    expected: Sequence[AppResult], found: Sequence[AppResult], ignored: Collection[str]
+def are_all_totals_higher(
+    expected: Sequence[AppResult], actual: Sequence[AppResult], ignored: Collection[str]
 ) -> bool:
     """Return True if each expected result has a found one that differs only in higher numbers.
 
     A record that is processed twice has this effect on counts and totals.
     """
     higher: dict[object, list[list[float]]] = defaultdict(list)
-    for each in found:
-        shape, numbers = _numbers(each, ignored)
+    for result in actual:
+        shape, numbers = _split_numeric_fields(result, ignored)
         higher[shape].append(numbers)
     for candidates in higher.values():
         candidates.sort()
     for shape, numbers in sorted(
-        (_numbers(each, ignored) for each in expected), key=lambda p: p[1]
+        (_split_numeric_fields(result, ignored) for result in expected), key=lambda p: p[1]
     ):
         candidates = higher[shape]
         match = next(
-            (each for each in candidates if all(map(float.__ge__, each, numbers))), None
+            (
+                candidate
+                for candidate in candidates
+                if all(map(float.__ge__, candidate, numbers))
+            ),
+            None,
         )
         if match is None:
             return False
@@ -126,19 +132,21 @@ def all_higher(
     return True
 
 
-def shape_of(result: AppResult, ignored: Collection[str]) -> object:
+def non_numeric_shape(result: AppResult, ignored: Collection[str]) -> object:
     """Return a value that is the same for two results if they differ only in numbers."""
-    return _numbers(result, ignored)[0]
+    return _split_numeric_fields(result, ignored)[0]
 
 
 def is_total(result: AppResult, ignored: Collection[str]) -> bool:
     """Return True if a result has a number other than 0 and 1, which a count of attempts has."""
-    return bool(set(_numbers(result, ignored)[1]) - {0, 1})
+    return bool(set(_split_numeric_fields(result, ignored)[1]) - {0, 1})
 
 
-def _numbers(result: AppResult, ignored: Collection[str]) -> tuple[object, list[float]]:
+def _split_numeric_fields(
+    result: AppResult, ignored: Collection[str]
+) -> tuple[object, list[float]]:
     """Return the fields that are not numbers, and the sizes of the numbers."""
-    shape: list[tuple[str, str | None]] = [("", result.place)]
+    shape: list[tuple[str, str | None]] = [("", result.sink)]
     numbers = []
     for name, value in sorted(fields_of(result).items()):
         if name in ignored:
@@ -148,11 +156,12 @@ def _numbers(result: AppResult, ignored: Collection[str]) -> tuple[object, list[
         except ValueError:
             number = math.nan
         shape.append((name, value if math.isnan(number) else None))
-        numbers += [] if math.isnan(number) else [number]
+        if not math.isnan(number):
+            numbers.append(number)
     return tuple(shape), numbers
 
 
-def shown(result: AppResult) -> str:
+def format_result(result: AppResult) -> str:
     """Return a result in one short line."""
     text = result.value if result.key is None else f"{result.key}: {result.value}"
     return clip_text(" ".join(text.split()), _SHOWN_MAX)

@@ -25,7 +25,7 @@ STDERR = "standard error"
 LOGS = {"stdout": STDOUT, "stderr": STDERR}
 COMMAND = "the output of --results"
 RECEIVER = "the HTTP receiver"
-"""The places that are not topics. No topic has a space in its name."""
+"""The sinks that are not topics. No topic has a space in its name."""
 
 LINES_MAX = 200_000
 NO_SCHEMA = "they are binary, and name no schema in the registry of the run"
@@ -48,7 +48,7 @@ class AppResult(Struct, frozen=True):
     """One result.
 
     Args:
-        position: its place, and its offset or its number there.
+        position: its sink, and its offset or its number there.
         key: of a record; the method and the path of a request.
         headers: a line `NAME=VALUE` for each header of a record.
         undecoded: if the value is only raw bytes, `NO_SCHEMA` or the error of its schema.
@@ -61,7 +61,7 @@ class AppResult(Struct, frozen=True):
     undecoded: str = ""
 
     @property
-    def place(self) -> str:
+    def sink(self) -> str:
         """The topic, or the name of another source."""
         return self.position.topic
 
@@ -77,12 +77,12 @@ class AppResult(Struct, frozen=True):
         A name is only a hint. It can make the check refuse a program, but never excuses a loss.
         """
         return self.position.partition >= 0 and (
-            is_dead_letter_topic(self.place) or bool(_DEAD_LETTER_HEADER.search(self.headers))
+            is_dead_letter_topic(self.sink) or bool(_DEAD_LETTER_HEADER.search(self.headers))
         )
 
 
 class ResultSource(Protocol):
-    """A place in which an application leaves its results."""
+    """A reader of the results in one kind of sink."""
 
     async def read(self) -> Sequence[AppResult]:
         """Return all results that the source has now."""
@@ -94,20 +94,20 @@ def is_dead_letter_topic(topic: str) -> bool:
     return _DEAD_LETTERS.search(topic) is not None
 
 
-def is_own_topic(topic: str) -> bool:
+def is_internal_topic(topic: str) -> bool:
     """Return True for a topic that Kafka, Kafka Streams, Quix Streams or Faust keeps for itself."""
     return _OWN_TOPICS.search(topic) is not None
 
 
-def elements(text: str) -> list[str]:
+def split_into_results(text: str) -> list[str]:
     """Return the elements of a JSON array of objects, or else the lines of a text."""
     if text.lstrip().startswith(("[", "{")):
         with suppress(ValueError, RecursionError):
             document = json.loads(text)
             if isinstance(document, dict):
                 return [json.dumps(document, ensure_ascii=False)]
-            if all(isinstance(each, dict | list | str) for each in document):
-                return [json.dumps(each, ensure_ascii=False) for each in document]
+            if all(isinstance(element, dict | list | str) for element in document):
+                return [json.dumps(element, ensure_ascii=False) for element in document]
     return [line.rstrip("\r") for line in text.split("\n") if line.strip()]
 
 
@@ -121,9 +121,11 @@ class LogResults:
         errors: the number of lines that report an error.
     """
 
-    def __init__(self, place: str, inputs: Iterable[bytes] = ()) -> None:
-        self.place = place
-        self._own = {word for each in inputs for word in ERROR.findall(each.decode("latin-1"))}
+    def __init__(self, sink: str, inputs: Iterable[bytes] = ()) -> None:
+        self.sink = sink
+        self._own = {
+            word for value in inputs for word in ERROR.findall(value.decode("latin-1"))
+        }
         self._results: list[AppResult] = []
         self._count = 0
         self._error_at = -_ERROR_LINES - 1
@@ -139,7 +141,7 @@ class LogResults:
         is_detail = line[:1].isspace() and self._count - self._error_at <= _ERROR_LINES
         if is_detail or not line.strip() or len(self._results) >= LINES_MAX:
             return None
-        self._results.append(AppResult(Position(self.place, -1, self._count), None, line))
+        self._results.append(AppResult(Position(self.sink, -1, self._count), None, line))
         return self._results[-1]
 
     async def read(self) -> Sequence[AppResult]:
@@ -153,14 +155,19 @@ class ResultDecoder:
     def __init__(self, registry: RegistryClient | None = None) -> None:
         self._registry = registry
 
-    async def result(self, position: Position, record: Any) -> AppResult:
+    async def decode_record(self, position: Position, record: Any) -> AppResult:
         """Return the result for an object with `key`, `value` and `headers`."""
-        key = None if record.key is None else (await self._decoded("key", record))[0]
-        value, undecoded = await self._decoded("value", record)
-        headers = [f"{name}={_text(data) or _raw(data)}" for name, data in record.headers]
+        key = (
+            None if record.key is None else (await self._decode_key_or_value("key", record))[0]
+        )
+        value, undecoded = await self._decode_key_or_value("value", record)
+        headers = [
+            f"{name}={_decode_without_schema(data) or _decode_latin1(data)}"
+            for name, data in record.headers
+        ]
         return AppResult(position, key, value, "\n".join(headers), undecoded)
 
-    async def _decoded(self, part: str, record: Any) -> tuple[str, str]:
+    async def _decode_key_or_value(self, part: str, record: Any) -> tuple[str, str]:
         """Return the key or the value as text, and the reason if that is only its raw bytes."""
         data = getattr(record, part)
         problem = NO_SCHEMA
@@ -171,16 +178,18 @@ class ResultDecoder:
                     return await self._registry.decode(encoded), ""
             except ValueError as error:
                 problem = str(error)
-        text = _text(data)  # a binary number can look as if it began with the id of a schema
-        return (_raw(data), problem) if text is None else (text, "")
+        text = _decode_without_schema(
+            data
+        )  # a binary number can look as if it began with the id of a schema
+        return (_decode_latin1(data), problem) if text is None else (text, "")
 
 
-def _text(data: object) -> str | None:
+def _decode_without_schema(data: object) -> str | None:
     """Return text, a binary number or a Protobuf message without a schema as text; else None."""
     if not isinstance(data, bytes | bytearray | memoryview):
         return data if isinstance(data, str) else json.dumps(data, default=str)
     data = bytes(data)
-    if (text := _printable(data)) is not None:
+    if (text := _decode_if_printable(data)) is not None:
         return text
     if len(data) in (4, 8):  # Kafka's IntegerSerializer and LongSerializer
         return str(int.from_bytes(data, "big", signed=True))
@@ -188,11 +197,11 @@ def _text(data: object) -> str | None:
     return json.dumps(fields, ensure_ascii=False) if fields else None
 
 
-def _raw(data: Any) -> str:
+def _decode_latin1(data: Any) -> str:
     return data if isinstance(data, str) else bytes(data).decode("latin-1")
 
 
-def _printable(data: bytes) -> str | None:
+def _decode_if_printable(data: bytes) -> str | None:
     try:
         text = data.decode()
     except UnicodeDecodeError:
@@ -209,17 +218,19 @@ def _protobuf_fields(data: bytes, depth: int = 8) -> dict[str, Any] | None:
         fields = import_module("google.protobuf.unknown_fields").UnknownFieldSet(message)
     except Exception:  # noqa: BLE001 - the library is missing, or the data is not Protobuf
         return None
-    found: dict[str, Any] = {}
+    by_number: dict[str, Any] = {}
     for field in fields:
         value = field.data
         if isinstance(value, bytes):
-            inner = _printable(value) or (depth and _protobuf_fields(value, depth - 1))
+            inner = _decode_if_printable(value) or (
+                depth and _protobuf_fields(value, depth - 1)
+            )
             value = inner or value.decode("latin-1")
         name = str(field.field_number)
-        found[f"{name}.{len(found)}" if name in found else name] = (
+        by_number[f"{name}.{len(by_number)}" if name in by_number else name] = (
             value if isinstance(value, int | str | dict) else None
         )
-    return found
+    return by_number
 
 
 class TopicResults:
@@ -248,11 +259,11 @@ class TopicResults:
             except KafkaError:
                 continue
             known = self._known.get(topic, {})
-            found = {}
+            by_record = {}
             for record in records:
                 position = Position(topic, record.partition, record.offset)
-                found[record] = known.get(record) or await self._decoder.result(
+                by_record[record] = known.get(record) or await self._decoder.decode_record(
                     position, record
                 )
-            self._known[topic] = found
-        return [result for each in self._known.values() for result in each.values()]
+            self._known[topic] = by_record
+        return [result for by_record in self._known.values() for result in by_record.values()]

@@ -9,22 +9,22 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, AnomalyCause, cures_of
-from minikafka.check.application_anomalies import ApplicationAnomaly, application_anomalies
+from minikafka.check.application_anomalies import ApplicationAnomaly, find_anomalies
 from minikafka.check.application_run import ApplicationRun, Position, RunStep
 from minikafka.check.baseline import Baseline, subtract_results
 from minikafka.check.findings import Finding
-from minikafka.check.input_records import record_names
+from minikafka.check.input_records import find_record_ids
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.record_story import record_story, run_story
 from minikafka.check.result_fields import (
     KEY,
-    all_higher,
+    are_all_totals_higher,
     fields_of,
     fingerprint,
-    last_results,
-    shown,
+    format_result,
+    last_result_per_key,
 )
-from minikafka.check.results import AppResult, is_own_topic
+from minikafka.check.results import AppResult, is_internal_topic
 
 EXAMPLES = 2
 MARKS_MAX = 1_500
@@ -43,38 +43,51 @@ _FAULTS = (
 )
 
 
-def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
+def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
     """Return a run in which results and steps have the names of their input records."""
     names = {
-        number: baseline.names(result)
+        number: baseline.record_ids_of(result)
         for number, result in run.sent.items()
-        if result.place in baseline.places
+        if result.sink in baseline.sinks
     }
     steps = [
         step._replace(records=names.get(step.number, ())) if step.kind in _OF_RESULT else step
         for step in run.steps
     ]
-    stored = {each.position: each for each in run.results}
+    stored = {result.position: result for result in run.results}
     for index, step in enumerate(steps):
-        if step.kind == "acknowledged" and _is_detour(run.sent[step.number].place, baseline):
-            records = baseline.names(run.sent[step.number])
+        if step.kind == "acknowledged" and _is_forwarding_topic(
+            run.sent[step.number].sink, baseline
+        ):
+            records = baseline.record_ids_of(run.sent[step.number])
             there = [stored[step.position]] if step.position in stored else []
             # If the brokers have lost the record, its consumer is not to blame.
-            kind = "forwarded" if baseline.names_in(there).issuperset(records) else step.kind
+            kind = (
+                "forwarded" if baseline.record_ids_in(there).issuperset(records) else step.kind
+            )
             steps[index] = step._replace(kind=kind, records=records)
-    found = baseline.by_record(run.results)
-    aside = baseline.names_in(baseline.dead_letters(run.results))
+    by_record = baseline.group_by_record(run.results)
+    dead_lettered = baseline.record_ids_in(baseline.dead_letters(run.results))
     outputs: dict[str, list[Position]] = {}
     expected: dict[str, int] = {}
     for name in run.inputs:
-        places = found[name]
+        by_sink = by_record[name]
         counts = baseline.counts.get(name, {})
-        short = None if name in aside else baseline.short_place(name, places)
-        repeated = (p for p, (low, high) in counts.items() if 0 < low == high < len(places[p]))
-        place = short or next(repeated, None)
-        results = [e for p, each in places.items() if place in (None, p) for e in each]
-        outputs[name] = [each.position for each in results]
-        expected[name] = len(results) if place is None else counts[place][0]
+        short = None if name in dead_lettered else baseline.sink_lacking_results(name, by_sink)
+        repeated = (
+            candidate
+            for candidate, (low, high) in counts.items()
+            if 0 < low == high < len(by_sink[candidate])
+        )
+        sink = short or next(repeated, None)
+        results = [
+            result
+            for candidate, in_sink in by_sink.items()
+            if sink in (None, candidate)
+            for result in in_sink
+        ]
+        outputs[name] = [result.position for result in results]
+        expected[name] = len(results) if sink is None else counts[sink][0]
     return ApplicationRun(
         steps,
         run.inputs,
@@ -87,9 +100,9 @@ def assigned_run(run: ObservedRun, baseline: Baseline) -> ApplicationRun:
     )
 
 
-def _is_detour(topic: str, baseline: Baseline) -> bool:
+def _is_forwarding_topic(topic: str, baseline: Baseline) -> bool:
     """Return True for a topic that the application reads back, or writes to only after a fault."""
-    is_usual = topic in (*baseline.places, *baseline.usage.written) or is_own_topic(topic)
+    is_usual = topic in (*baseline.sinks, *baseline.usage.written) or is_internal_topic(topic)
     return topic in baseline.intermediate_topics or not is_usual
 
 
@@ -104,11 +117,15 @@ def run_findings(
 
     Args:
         name: of the application, for the stories.
-        assigned: the result of `assigned_run`, if the runner has added to it.
+        assigned: the result of `assign_results_to_records`, if the runner has added to it.
     """
-    judge = _Judge(run, assigned or assigned_run(run, baseline), baseline, name, seed)
+    judge = _Judge(
+        run, assigned or assign_results_to_records(run, baseline), baseline, name, seed
+    )
     merged: dict[object, Finding] = {}
-    for finding in judge.by_ids() if baseline.compare == "ids" else judge.by_values():
+    for finding in (
+        judge.compare_by_ids() if baseline.compare == "ids" else judge.compare_by_values()
+    ):
         key = finding.episode, finding.identity
         known = merged.setdefault(key, replace(finding, records=0))
         merged[key] = replace(known, records=known.records + finding.records)
@@ -122,38 +139,42 @@ class _Judge:
     _baseline: Baseline
     _name: str
     _seed: int
-    _told: set[object] = field(default_factory=set)
+    _with_story: set[object] = field(default_factory=set)
 
-    def by_ids(self) -> Iterator[Finding]:
+    def compare_by_ids(self) -> Iterator[Finding]:
         """Yield the anomalies of records. If none is missing, yield wrong values too."""
         baseline = self._baseline
-        anomalies = application_anomalies(self._assigned)
+        anomalies = find_anomalies(self._assigned)
         anomalies = [a for a in anomalies if baseline.keeps_order or a.name != "reordered"]
-        yield from map(self._of_record, anomalies)
+        yield from map(self._finding_for_record, anomalies)
         # A missing or aborted record changes the totals, and explains them.
-        if baseline.is_log or any(each.name != "duplicated" for each in anomalies):
+        if baseline.has_only_log_sinks or any(
+            anomaly.name != "duplicated" for anomaly in anomalies
+        ):
             return
-        if self._set_aside() or baseline.counts.keys() - self._run.inputs.keys():
+        if self._new_dead_letter_count() or baseline.counts.keys() - self._run.inputs.keys():
             return  # a request that was not accepted changes the totals, too
         missing, extra = self._changed_values()
         ignored = set(baseline.ignored)
         if not missing and baseline.totals:
             judged = [
-                e for e in self._run.results if self._run.inputs.keys() & baseline.names(e)
+                result
+                for result in self._run.results
+                if self._run.inputs.keys() & baseline.record_ids_of(result)
             ]
             missing, extra = baseline.differences(judged, totals=True)
-            ignored = {name for each in missing for name in fields_of(each)}
+            ignored = {name for result in missing for name in fields_of(result)}
             ignored -= {KEY, *baseline.totals}
-            same = {fingerprint(each, ignored) for each in extra}
-            missing = [each for each in missing if fingerprint(each, ignored) not in same]
+            same = {fingerprint(result, ignored) for result in extra}
+            missing = [result for result in missing if fingerprint(result, ignored) not in same]
         # Nothing tells the share of spare records in a total without an id.
-        if not missing and baseline.names_in(self._run.results) <= self._run.inputs.keys():
+        if not missing and baseline.record_ids_in(self._run.results) <= self._run.inputs.keys():
             missing, extra = baseline.changed_sums(self._run.results)
             ignored = set(baseline.sums_ignored)
         if missing:
-            yield self._of_values(missing, extra, ignored)
+            yield self._finding_for_changed_values(missing, extra, ignored)
 
-    def _set_aside(self) -> int:
+    def _new_dead_letter_count(self) -> int:
         """Return the number of dead letters that only this run has."""
         count = len(self._baseline.dead_letters(self._run.results))
         return max(0, count - self._baseline.dead_letter_count)
@@ -161,17 +182,17 @@ class _Judge:
     def _changed_values(self) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results that a record has only without faults, and those that it has instead."""
         baseline = self._baseline
-        expected, actual = map(baseline.by_record, (baseline.results, self._run.results))
+        expected, actual = map(baseline.group_by_record, (baseline.results, self._run.results))
         missing: list[AppResult] = []
         extra: list[AppResult] = []
         for name in self._run.inputs:
-            for place, (least, most) in baseline.counts.get(name, {}).items():
+            for sink, (least, most) in baseline.counts.get(name, {}).items():
                 # A result with several ids depends on its batch.
                 old, new = (
                     [
                         result
-                        for result in results[name][place]
-                        if len(baseline.names(result)) == 1
+                        for result in results[name][sink]
+                        if len(baseline.record_ids_of(result)) == 1
                     ]
                     for results in (expected, actual)
                 )
@@ -182,123 +203,138 @@ class _Judge:
                     extra += instead
         return missing, extra
 
-    def by_values(self) -> Iterator[Finding]:
+    def compare_by_values(self) -> Iterator[Finding]:
         """Yield the differences from the baseline, by record if one record explains them."""
         baseline = self._baseline
         run = self._run
         missing, extra = baseline.differences(run.results)
-        known = {fingerprint(each, baseline.ignored) for each in baseline.results}
-        copies = [each for each in extra if fingerprint(each, baseline.ignored) in known]
-        if baseline.is_log and not baseline.is_state:
+        known = {fingerprint(result, baseline.ignored) for result in baseline.results}
+        copies = [result for result in extra if fingerprint(result, baseline.ignored) in known]
+        if baseline.has_only_log_sinks and not baseline.compares_state:
             extra = copies
-        if baseline.is_state or len(extra) > len(copies):
-            if not self._set_aside():  # a dead letter explains totals that differ
-                yield from self._of_differences(missing, extra)
+        if baseline.compares_state or len(extra) > len(copies):
+            if not self._new_dead_letter_count():  # a dead letter explains totals that differ
+                yield from self._findings_for_differences(missing, extra)
             return
         # Each dead letter explains the results of one record.
         results_per_record = math.ceil(len(baseline.results) / max(1, len(run.inputs)))
-        if len(missing) <= self._set_aside() * results_per_record:
+        if len(missing) <= self._new_dead_letter_count() * results_per_record:
             missing = []
         refuted = () if missing else ("lost", "stuck")
-        candidates = filter(self._fits, application_anomalies(self._assigned))
+        candidates = filter(self._is_confirmed_by_steps, find_anomalies(self._assigned))
         anomalies = [anomaly for anomaly in candidates if anomaly.name not in refuted]
-        yield from map(self._of_record, anomalies)
-        explained = {each.record for each in anomalies}
-        missing = [each for each in missing if explained.isdisjoint(baseline.names(each))]
-        copies = [each for each in copies if explained.isdisjoint(baseline.names(each))]
+        yield from map(self._finding_for_record, anomalies)
+        explained = {anomaly.record for anomaly in anomalies}
+        missing = [
+            result for result in missing if explained.isdisjoint(baseline.record_ids_of(result))
+        ]
+        copies = [
+            result for result in copies if explained.isdisjoint(baseline.record_ids_of(result))
+        ]
         if missing and run.inputs:
-            yield from self._of_differences(missing, [])
+            yield from self._findings_for_differences(missing, [])
         elif missing:
-            yield self._of_results("lost", self._why_missing(missing), missing, "is missing")
+            yield self._finding_for_unassigned_results(
+                "lost", self._cause_of_missing_results(missing), missing, "is missing"
+            )
         if copies:
-            yield self._of_results("duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated")
+            yield self._finding_for_unassigned_results(
+                "duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated"
+            )
 
-    def _why_missing(self, missing: Sequence[AppResult]) -> AnomalyCause:
+    def _cause_of_missing_results(self, missing: Sequence[AppResult]) -> AnomalyCause:
         """Return why a program without input lacks results."""
         run = self._run
         ignored = self._baseline.ignored
         numbers = (step.number for step in run.steps if step.kind == "acknowledged")
         acknowledged = {fingerprint(run.sent[number], ignored) for number in numbers}
-        if any(fingerprint(each, ignored) in acknowledged for each in missing):
+        if any(fingerprint(result, ignored) in acknowledged for result in missing):
             return AnomalyCause.RESULT_VANISHED
         return AnomalyCause.NOT_SENT_AGAIN
 
-    def _fits(self, anomaly: ApplicationAnomaly) -> bool:
+    def _is_confirmed_by_steps(self, anomaly: ApplicationAnomaly) -> bool:
         """Return True if the steps confirm that a result without an id belongs to this record.
 
         The last value of a counter appears after the last record, whichever record was lost.
         """
         steps = self._assigned.steps
-        received = self._steps(anomaly.record, "received")
+        received = self._record_steps(anomaly.record, "received")
         if anomaly.name == "duplicated":
             return len(received) > 1 or anomaly.cause is AnomalyCause.RETRY
         later = steps[steps.index(received[0]) :] if received else []
         return not received or any(step.kind in (*_FAULTS, "refused") for step in later)
 
-    def _steps(self, record: str, kind: str) -> list[RunStep]:
+    def _record_steps(self, record: str, kind: str) -> list[RunStep]:
         return [s for s in self._assigned.steps if s.kind == kind and record in s.records]
 
-    def _of_differences(
+    def _findings_for_differences(
         self, missing: Sequence[AppResult], extra: Sequence[AppResult]
     ) -> Iterator[Finding]:
         """Yield the finding for the first unfinished record, or else for the values."""
         run = self._assigned
         record = self._run.unreached
         ignored = self._baseline.ignored
-        if missing and record and not all_higher(missing, extra, ignored):
+        if missing and record and not are_all_totals_higher(missing, extra, ignored):
             alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, usage=run.usage)
-            yield from map(self._of_record, application_anomalies(alone))
+            yield from map(self._finding_for_record, find_anomalies(alone))
         elif missing or extra:
-            yield self._of_values(missing, extra, ignored)
+            yield self._finding_for_changed_values(missing, extra, ignored)
 
-    def _of_record(self, anomaly: ApplicationAnomaly) -> Finding:
-        finding = self._finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
-        if (finding.episode, finding.identity) in self._told:
+    def _finding_for_record(self, anomaly: ApplicationAnomaly) -> Finding:
+        finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
+        if (finding.episode, finding.identity) in self._with_story:
             return finding
-        self._told.add((finding.episode, finding.identity))
+        self._with_story.add((finding.episode, finding.identity))
         story = record_story(self._assigned, anomaly, self._name)
-        finding = self._finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
-        return replace(finding, fatal_s=self._fatal_s(anomaly))
+        finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
+        return replace(finding, fatal_s=self._decisive_step_time_s(anomaly))
 
-    def _fatal_s(self, anomaly: ApplicationAnomaly) -> float | None:
+    def _decisive_step_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
         """Return the time of the commit or response that gave up a record, or of its last copy."""
         kind, skip = _FATAL.get(anomaly.name, ("", 0))
         _, end_s = self._assigned.episode_of(anomaly.name, anomaly.record)
-        steps = [step for step in self._steps(anomaly.record, kind) if step.at_s <= end_s]
+        steps = [
+            step for step in self._record_steps(anomaly.record, kind) if step.at_s <= end_s
+        ]
         step = anomaly.commit or next(reversed(steps[skip:]), None)
         return None if step is None else round(step.at_s, 4)
 
-    def _of_values(
+    def _finding_for_changed_values(
         self, missing: Sequence[AppResult], extra: Sequence[AppResult], ignored: Collection[str]
     ) -> Finding:
         """Return the finding for results whose values differ."""
-        is_higher = all_higher(missing, extra, ignored) or self._counters_end_higher()
+        is_higher = (
+            are_all_totals_higher(missing, extra, ignored) or self._counters_end_higher()
+        )
         is_higher &= self._has_repeats()
         cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
         if self._baseline.usage.in_memory and not is_higher:
             cause = AnomalyCause.IN_MEMORY
-        examples = sorted(missing, key=lambda each: each.key or "")[:EXAMPLES]
-        keys = {each.key for each in examples}
-        instead = sorted(extra, key=lambda each: (each.key not in keys, each.key or ""))
-        ending = [f"without faults: {shown(each)}" for each in examples]
-        ending += [f"in this run:    {shown(each)}" for each in instead[:EXAMPLES]]
-        ending += [] if extra else ["in this run:    no such result"]
-        story = run_story(self._last_steps(), ending, self._name)
+        examples = sorted(missing, key=lambda result: result.key or "")[:EXAMPLES]
+        keys = {result.key for result in examples}
+        instead = sorted(extra, key=lambda result: (result.key not in keys, result.key or ""))
+        ending = [f"without faults: {format_result(result)}" for result in examples]
+        ending += [f"in this run:    {format_result(result)}" for result in instead[:EXAMPLES]]
+        if not extra:
+            ending.append("in this run:    no such result")
+        story = run_story(self._last_episode_steps(), ending, self._name)
         first = (examples or instead)[0]
-        names = record_names(self._baseline.topics, first.text)
-        about = names[0] if names else first.key or shown(first)
-        return self._finding("different", about, cause, story, max(len(missing), len(extra)))
+        names = find_record_ids(self._baseline.topics, first.text)
+        about = names[0] if names else first.key or format_result(first)
+        return self._build_finding(
+            "different", about, cause, story, max(len(missing), len(extra))
+        )
 
     def _counters_end_higher(self) -> bool:
         """Return True if keys are updated, and end too high. Their other values then tell nothing."""
         baseline = self._baseline
-        expected = last_results(baseline.results)
+        expected = last_result_per_key(baseline.results)
         if baseline.compare != "all" or 2 * len(expected) > len(baseline.results):
             return False
         missing, extra = replace(baseline, compare="last").differences(self._run.results)
-        return bool(missing) and all_higher(missing, extra, baseline.ignored)
+        return bool(missing) and are_all_totals_higher(missing, extra, baseline.ignored)
 
-    def _last_steps(self) -> list[RunStep]:
+    def _last_episode_steps(self) -> list[RunStep]:
         """Return the steps of the last episode."""
         episode, _ = self._assigned.episode_of("different", "")
         return [step for step in self._assigned.steps if step.at_s >= episode.began_s]
@@ -306,24 +342,28 @@ class _Judge:
     def _has_repeats(self) -> bool:
         """Return True if the application received a record twice, or may have sent one twice."""
         steps = self._assigned.steps
-        places = [step.position for step in steps if step.kind == "received" and step.records]
-        return len(set(places)) < len(places) or any(
+        deliveries = [
+            step.position for step in steps if step.kind == "received" and step.records
+        ]
+        return len(set(deliveries)) < len(deliveries) or any(
             s.kind in ("fault", "failed") for s in steps
         )
 
-    def _of_results(
+    def _finding_for_unassigned_results(
         self, anomaly: str, cause: AnomalyCause, results: Sequence[AppResult], verb: str
     ) -> Finding:
         """Return the finding for results that belong to no known input record."""
         first = results[0]
-        story = run_story(self._assigned.steps, [f"{shown(first)} {verb}"], self._name)
-        return self._finding(anomaly, first.key or shown(first), cause, story, len(results))
+        story = run_story(self._assigned.steps, [f"{format_result(first)} {verb}"], self._name)
+        return self._build_finding(
+            anomaly, first.key or format_result(first), cause, story, len(results)
+        )
 
-    def _finding(
+    def _build_finding(
         self, anomaly: str, record: str, cause: AnomalyCause, story: list[str], count: int
     ) -> Finding:
         baseline = self._baseline
-        cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.outputs))
+        cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.output_topics))
         episode, end_s = self._assigned.episode_of(anomaly, record)
         steps = (step for step in self._assigned.steps if episode.began_s <= step.at_s <= end_s)
         finding = Finding(anomaly, record, self._seed, story, cause, cures, count)
@@ -332,7 +372,7 @@ class _Judge:
             episode=episode.name,
             faults=episode.faults,
             is_avoidable=not finding.is_repeat or self._is_avoidable(finding),
-            marks=_marks(list(steps), record) if story else [],
+            marks=_timeline_marks(list(steps), record) if story else [],
             output=episode.output,
         )
 
@@ -340,12 +380,14 @@ class _Judge:
         """Return True if no fault that took place excuses a repeat."""
         episode, until_s = self._assigned.episode_of(repeat.anomaly, repeat.record)
         since_s = episode.began_s
-        if repeat.anomaly == "duplicated" and (sent := self._steps(repeat.record, "sent")):
+        if repeat.anomaly == "duplicated" and (
+            sent := self._record_steps(repeat.record, "sent")
+        ):
             since_s = min(since_s, sent[0].at_s)
             if self._baseline.usage.sees_calls:  # a simulated run has several faults
                 since_s = sent[0].at_s
                 until_s = math.inf if len(sent) == 1 else sent[-1].at_s
-        elif stored := self._steps(repeat.record, "stored"):
+        elif stored := self._record_steps(repeat.record, "stored"):
             since_s = min(since_s, stored[0].at_s)
         if repeat.cause is AnomalyCause.RETRY:
             return False  # its producer is not idempotent
@@ -355,7 +397,7 @@ class _Judge:
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
 
 
-def _marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:
+def _timeline_marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:
     """Return the steps for a picture; of a long run, only some of those of other records."""
     every = len(steps) // MARKS_MAX + 1
     return [

@@ -50,7 +50,7 @@ class StepRecorder:
         inputs: where each judged input record is.
         aborted: the judged records of aborted transactions.
         committed: the group's latest offset of each input partition.
-        sent: the place and the record of each result that the application sent, by number.
+        sent: the sink and the record of each result that the application sent, by number.
         committing: number of commits that the application waits for.
         commits_automatically: True if a commit that it did not request comes from its client.
         ends: how often the application's process has ended.
@@ -70,7 +70,7 @@ class StepRecorder:
         self._topics = topics
         self._topic_name = topic_name
         self._pending: dict[str, list[Position]] = {}
-        self._runs = True
+        self._is_running = True
         self._last_end: int | None = None
         self._signalled = False
         self._resumed: set[tuple[str, int]] = set()
@@ -114,7 +114,7 @@ class StepRecorder:
     def _add(self, step: RunStep, *, late: bool = False) -> None:
         """Add a step. A request of a process that has ended is inserted before that end."""
         if self._last_end is not None and (
-            late or (not self._runs and step.kind in _OF_REQUESTS)
+            late or (not self._is_running and step.kind in _OF_REQUESTS)
         ):
             step = step._replace(at_s=self.steps[self._last_end].at_s)
             self.steps.insert(self._last_end, step)
@@ -125,7 +125,7 @@ class StepRecorder:
             callback(step)
 
     @contextmanager
-    def at_step(
+    def trigger_at_step(
         self, kind: StepKind, act: Callable[[], None], nth: int = 1
     ) -> Iterator[Callable[[], bool]]:
         """Act directly after a step; the value returns True when that has happened."""
@@ -144,33 +144,33 @@ class StepRecorder:
         finally:
             self.on_step.remove(on_step)
 
-    def stored(self, name: str, position: Position, broker: str) -> None:
+    def add_input_record(self, name: str, position: Position, broker: str) -> None:
         """Add an input record whose results are judged."""
         self.inputs[name] = position
         self.add("stored", (name,), position, broker)
 
-    def send(self, place: str, record: Any) -> int:
+    def add_sent_result(self, sink: str, record: Any) -> int:
         """Add a result that the application sent; return its number.
 
         Args:
             record: an `AppResult`, or an object with `key`, `value` and `headers`.
         """
         number = len(self.sent) + 1
-        self.sent[number] = place, record
-        self.add("sent", text=place, number=number)
+        self.sent[number] = sink, record
+        self.add("sent", text=sink, number=number)
         return number
 
-    def wrote_to(self, topic: str) -> None:
+    def note_written_topic(self, topic: str) -> None:
         """Note a topic to which the application sends records."""
         if topic not in self.usage.written:
             self.usage.written.append(topic)
 
-    def fetched_from(self, topic: str) -> None:
+    def note_fetched_topic(self, topic: str) -> None:
         """Note a topic whose records the application asks for."""
         if not self.is_input(topic) and topic not in self.usage.fetched:
             self.usage.fetched.append(topic)
 
-    async def observed(
+    async def build_observed_run(
         self, results: Iterable[AppResult], decoder: ResultDecoder
     ) -> ObservedRun:
         """Return the run, with the names of the records that the application received."""
@@ -184,8 +184,8 @@ class StepRecorder:
         sent = {
             number: record
             if isinstance(record, AppResult)
-            else await decoder.result(Position(place, 0, -1), record)
-            for number, (place, record) in list(self.sent.items())
+            else await decoder.decode_record(Position(sink, 0, -1), record)
+            for number, (sink, record) in list(self.sent.items())
         }
         return ObservedRun(
             steps,
@@ -201,56 +201,57 @@ class StepRecorder:
     @property
     def has_ended(self) -> bool:
         """True between the end of the application's process and its next start."""
-        return not self._runs
+        return not self._is_running
 
-    def started(self) -> None:
+    def add_process_start(self) -> None:
         """Add a new start of the application's process."""
-        self._runs = True
+        self._is_running = True
         self._signalled = self._commits_ending = False
         self._resumed.clear()
         self.committing = 0
         self.add("started")
 
-    def signalled(self) -> None:
+    def add_sigterm(self) -> None:
         """Add a SIGTERM that the application's process got."""
         self._signalled = True
         self.add("signalled")
 
-    def ended(
+    def add_process_exit(
         self, kind: Literal["killed", "stopped"], text: str = "", *, clean: bool = False
     ) -> None:
         """Add the end of the application's process; no effect if it has ended already."""
-        if self._runs:
+        if self._is_running:
             self.ends += 1
             self._ended_committing = self.committing > 0 or not self.commits_automatically
             self._ended_ending = self._commits_ending
-            self._runs, self._last_end = False, len(self.steps)
+            self._is_running = False
+            self._last_end = len(self.steps)
             self._add(RunStep(self.now(), kind, text=text, clean=clean))
 
     # --- offsets -------------------------------------------------------------------------------
 
-    def sought(self, topic: str, partition: int, offset: int) -> None:
+    def add_seek(self, topic: str, partition: int, offset: int) -> None:
         """Add a seek of the application."""
         if self.is_input(topic):
-            text = self._after_rebalance(topic, partition)
+            text = self._reread_reason(topic, partition)
             self.add("sought", position=Position(topic, partition, offset), text=text)
 
-    def _after_rebalance(self, topic: str, partition: int) -> str:
+    def _reread_reason(self, topic: str, partition: int) -> str:
         """Return why the process reads a partition again; empty if it is the first time."""
         return "after a rebalance" if (topic, partition) in self._resumed else ""
 
-    def commit_requested(self) -> None:
+    def note_commit_request(self) -> None:
         """Record that the application waits for a commit."""
         self.committing += 1
         self._commits_ending = self._signalled
 
-    def offsets_answered(self, api: int, request: Any, response: Any) -> None:
+    def add_offsets_response(self, api: int, request: Any, response: Any) -> None:
         """Add the offsets that a broker commits or returns in the response to one of `OFFSET_APIS`."""
         if api == ApiKey.OFFSET_FETCH:
             lent = {tuple(partition) for partition in self.lent()}
             for position in self.fetched_offsets(response):
                 if self.is_input(position.topic) and position[:2] not in lent:
-                    self._resume(position)
+                    self._add_resume_step(position)
         elif api != ApiKey.END_TXN:
             accepted = self.accepted_offsets(request, response)
             positions = [position for position in accepted if self.is_input(position.topic)]
@@ -258,43 +259,50 @@ class StepRecorder:
                 self._pending.setdefault(request.transactional_id, []).extend(positions)
             else:
                 automatic = self.commits_automatically and not self.committing
-                self._commit(positions, automatic=automatic)
+                self._add_commit_steps(positions, automatic=automatic)
         elif error_code(response) == ErrorCode.NONE:
             self.usage.transactional = True
             pending = self._pending.pop(request.transactional_id, [])
             if request.committed:
-                self._commit(pending, automatic=False)
+                self._add_commit_steps(pending, automatic=False)
 
     def fetched_offsets(self, response: Any) -> Iterator[Position]:
         """Yield the offsets that a response to OffsetFetch has."""
         for group in getattr(response, "groups", None) or [response]:
             for topic in group.topics:
-                for each in filter(lambda each: not error_code(each), topic.partitions):
+                for partition in filter(lambda part: not error_code(part), topic.partitions):
                     yield Position(
-                        self.topic_of(topic), each.partition_index, each.committed_offset
+                        self.topic_of(topic),
+                        partition.partition_index,
+                        partition.committed_offset,
                     )
 
-    def _resume(self, position: Position) -> None:
+    def _add_resume_step(self, position: Position) -> None:
         if self._last_end is not None and position.offset > self.committed.get(
             position[:2], -1
         ):
-            self._commit_late(position)  # the process ended before the response
-        text = self._after_rebalance(*position[:2])
+            self._add_late_commit(position)  # the process ended before the response
+        text = self._reread_reason(*position[:2])
         self._resumed.add(position[:2])
         self.add("resumed", position=position, text=text)
 
-    def _commit(self, positions: Iterable[Position], *, automatic: bool) -> None:
-        new = [each for each in positions if self.committed.get(each[:2]) != each.offset]
-        self.usage.commits += bool(new)
+    def _add_commit_steps(self, positions: Iterable[Position], *, automatic: bool) -> None:
+        new = [
+            position
+            for position in positions
+            if self.committed.get(position[:2]) != position.offset
+        ]
+        if new:
+            self.usage.commits += 1
         for position in new:
-            if not self._runs:
-                self._commit_late(position)
+            if not self._is_running:
+                self._add_late_commit(position)
                 continue
             self.committed[position[:2]] = position.offset
             ending = self._commits_ending and not automatic
             self._add(RunStep(self.now(), "committed", (), position, "", 0, automatic, ending))
 
-    def _commit_late(self, position: Position) -> None:
+    def _add_late_commit(self, position: Position) -> None:
         """Add a commit that took effect after the end of the process, just before that end."""
         automatic = not self._ended_committing
         self.committed[position[:2]] = position.offset
@@ -304,13 +312,13 @@ class StepRecorder:
     def accepted_offsets(self, request: Any, response: Any) -> Iterator[Position]:
         """Yield the offsets of a request that the coordinator accepted."""
         accepted = {
-            (self.topic_of(topic), each.partition_index)
+            (self.topic_of(topic), partition.partition_index)
             for topic in response.topics
-            for each in topic.partitions
-            if error_code(each) == ErrorCode.NONE
+            for partition in topic.partitions
+            if error_code(partition) == ErrorCode.NONE
         }
         for topic in request.topics:
             name = self.topic_of(topic)
-            for each in topic.partitions:
-                if (name, each.partition_index) in accepted:
-                    yield Position(name, each.partition_index, each.committed_offset)
+            for partition in topic.partitions:
+                if (name, partition.partition_index) in accepted:
+                    yield Position(name, partition.partition_index, partition.committed_offset)

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, TypeAlias
 from msgspec import structs
 
 from minikafka.check.check_options import FAULTS, CheckOptions
-from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
+from minikafka.check.findings import Finding, finding_text, findings_summary, merge_findings
 from minikafka.core.base.words import format_count, format_list
 
 Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
@@ -100,9 +100,9 @@ class Verdict:
         """For example `24 runs in 20 s: 3 records lost in 2 runs`."""
         unit = "episode" if len(self.episodes) > self.runs else "run"
         total = format_count(max(self.runs, len(self.episodes)), unit)
-        found = findings_summary(self.findings, unit=unit)
+        outcome = findings_summary(self.findings, unit=unit)
         if self.interrupted:
-            return f"Interrupted after {total}: {found or 'no finding so far'}"
+            return f"Interrupted after {total}: {outcome or 'no finding so far'}"
         if self.accepted:
             flag = (
                 f"--repeats {self.options.repeats}"
@@ -110,8 +110,8 @@ class Verdict:
                 else "--at-least-once"
             )
             accepted = findings_summary(self.accepted, unit=unit)
-            found = f"{found or 'nothing lost'}; {flag} accepts {accepted}"
-        return f"{total} in {self.seconds:.0f} s: {found or 'nothing lost, nothing repeated'}"
+            outcome = f"{outcome or 'nothing lost'}; {flag} accepts {accepted}"
+        return f"{total} in {self.seconds:.0f} s: {outcome or 'nothing lost, nothing repeated'}"
 
     @property
     def coverage(self) -> str:
@@ -155,7 +155,7 @@ class Verdict:
         """Return the verdict with `***` for what `CheckOptions.password_mask` hides."""
         mask = self.options.password_mask(is_shared=is_shared)
 
-        def masked(finding: Finding) -> Finding:
+        def mask_secrets(finding: Finding) -> Finding:
             return structs.replace(
                 finding,
                 record=mask(finding.record),
@@ -165,8 +165,8 @@ class Verdict:
 
         return replace(
             self,
-            findings=list(map(masked, self.findings)),
-            accepted=list(map(masked, self.accepted)),
+            findings=list(map(mask_secrets, self.findings)),
+            accepted=list(map(mask_secrets, self.accepted)),
             remarks=list(map(mask, self.remarks)),
             not_covered={name: mask(why) for name, why in self.not_covered.items()},
             is_shared=is_shared,
@@ -177,8 +177,8 @@ class Verdict:
         return {
             "basis": self.basis,
             "runs": self.runs,
-            "findings": [each.as_dict() for each in self.findings],
-            "accepted": [each.as_dict() for each in self.accepted],
+            "findings": [finding.as_dict() for finding in self.findings],
+            "accepted": [finding.as_dict() for finding in self.accepted],
             "remarks": list(self.remarks),
             "covered": {name: list(seeds) for name, seeds in self.covered.items()},
             "not_covered": dict(self.not_covered),
@@ -187,7 +187,7 @@ class Verdict:
         }
 
 
-def verdict_of(
+def build_verdict(
     options: CheckOptions,
     basis: str,
     runs: Sequence[JudgedRun],
@@ -199,7 +199,7 @@ def verdict_of(
     for run in runs:
         for name in dict.fromkeys(run.faults):
             covered.setdefault(name, []).extend([] if run.seed is None else [run.seed])
-    merged = merged_findings(finding for run in runs for finding in run.findings)
+    merged = merge_findings(finding for run in runs for finding in run.findings)
     accepted = [finding for finding in merged if finding.is_accepted(options.accepted_repeats)]
     return Verdict(
         options,

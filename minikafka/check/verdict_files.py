@@ -66,7 +66,7 @@ def write_files(options: CheckOptions, outcome: Verdict | CheckImpossible) -> No
         outcome = outcome.without_secrets(is_shared=True)
     else:
         outcome = CheckImpossible(mask(str(outcome)), list(map(mask, outcome.output)))
-    for name, text_of in ((options.junit, _junit), (options.report, _page)):
+    for name, text_of in ((options.junit, _render_junit), (options.report, _render_page)):
         if name is not None:
             try:
                 options.path(name).write_text(xml_text(text_of(title, outcome)), "utf-8")
@@ -74,16 +74,16 @@ def write_files(options: CheckOptions, outcome: Verdict | CheckImpossible) -> No
                 raise CheckImpossible(f"cannot write {name}: {error.strerror}") from error
 
 
-def _junit(title: str, outcome: Verdict | CheckImpossible) -> str:
+def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
     """Return a suite with one test for each fault."""
     suites = Element("testsuites")
     suite = SubElement(suites, "testsuite", name=f"minikafka check {title}")
 
-    def case(name: str) -> Element:
+    def add_test_case(name: str) -> Element:
         return SubElement(suite, "testcase", classname=f"minikafka check {title}", name=name)
 
     if isinstance(outcome, CheckImpossible):
-        error = SubElement(case("can be checked"), "error", message=str(outcome))
+        error = SubElement(add_test_case("can be checked"), "error", message=str(outcome))
         error.text = "\n".join(outcome.output)
     else:
         suite.set("time", f"{outcome.seconds:.1f}")
@@ -93,17 +93,17 @@ def _junit(title: str, outcome: Verdict | CheckImpossible) -> str:
             for name in faults or (["other runs"] if label in failed else []):
                 cases.setdefault(name, set()).add(label)
         for name, labels in cases.items():
-            found = [finding for finding in outcome.findings if labels & set(finding.labels)]
-            made = case(name)
-            if found:
+            findings = [finding for finding in outcome.findings if labels & set(finding.labels)]
+            test_case = add_test_case(name)
+            if findings:
                 failure = SubElement(
-                    made, "failure", message=found[0].cause, type=found[0].anomaly
+                    test_case, "failure", message=findings[0].cause, type=findings[0].anomaly
                 )
-                failure.text = "\n\n".join(map(outcome.story, found))
+                failure.text = "\n\n".join(map(outcome.story, findings))
         for name, why in outcome.not_covered.items():
-            SubElement(case(name), "skipped", message=why)
+            SubElement(add_test_case(name), "skipped", message=why)
         if outcome.interrupted:
-            SubElement(case("runs to its end"), "error", message=outcome.summary)
+            SubElement(add_test_case("runs to its end"), "error", message=outcome.summary)
         SubElement(suite, "system-out").text = outcome.text()
     tags = {"tests": "testcase", "failures": "failure", "errors": "error", "skipped": "skipped"}
     for attribute, tag in tags.items():
@@ -112,20 +112,20 @@ def _junit(title: str, outcome: Verdict | CheckImpossible) -> str:
     return f'<?xml version="1.0" encoding="utf-8"?>\n{tostring(suites, "unicode")}\n'
 
 
-def _page(title: str, outcome: Verdict | CheckImpossible) -> str:
+def _render_page(title: str, outcome: Verdict | CheckImpossible) -> str:
     if isinstance(outcome, CheckImpossible):
         output = element("pre", "panel", "\n".join(outcome.output))
         parts = [element("p", "bad", f"No verdict: {outcome}"), output]
     else:
-        parts = list(_sections(outcome))
+        parts = list(_render_sections(outcome))
     return document(f"minikafka check: {title}", _STYLE, parts)
 
 
-def _sections(verdict: Verdict) -> Iterator[Markup]:
+def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     kind = "bad" if verdict.findings or verdict.interrupted else "good"
     yield element("p", "dim", f"{verdict.basis}. minikafka {__version__}")
     yield element("p", kind, element("b", "", verdict.summary))
-    found = [*verdict.findings, *verdict.accepted]
+    findings = [*verdict.findings, *verdict.accepted]
     rows = [
         (
             element("a", "", finding.rule, href=f"#finding-{number}"),
@@ -134,16 +134,20 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
             + ("" if finding.is_avoidable else ", unavoidable"),
             str(finding.records),
         )
-        for number, finding in enumerate(found, 1)
+        for number, finding in enumerate(findings, 1)
     ]
     if rows:
         heads = ("broken rule", "smallest set of faults", "outcome", "records")
         yield element("div", "panel findings", table(heads, rows, 0, 1, 2))
-    for number, finding in enumerate(found, 1):
+    for number, finding in enumerate(findings, 1):
         is_accepted = number > len(verdict.findings)
-        parts = _finding(verdict, finding, finding.title + ", accepted" * is_accepted)
+        title = f"{finding.title}, accepted" if is_accepted else finding.title
+        parts = _render_finding(verdict, finding, title)
         yield element(
-            "section", "panel" + " harmed" * (not is_accepted), *parts, id=f"finding-{number}"
+            "section",
+            "panel" if is_accepted else "panel harmed",
+            *parts,
+            id=f"finding-{number}",
         )
     missing = [f"{name}: {why}" for name, why in verdict.not_covered.items()]
     for heading, lines in {"Not covered": missing, "Remarks": verdict.remarks}.items():
@@ -159,7 +163,7 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
                 f.anomaly,
                 href=f"#finding-{n}",
             )
-            for n, f in enumerate(found, 1)
+            for n, f in enumerate(findings, 1)
             if label in f.labels
         ]
         runs.append(
@@ -170,7 +174,7 @@ def _sections(verdict: Verdict) -> Iterator[Markup]:
     yield element("div", "panel runs", table(columns, runs, 0, 1, 2))
 
 
-def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]:
+def _render_finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]:
     yield element("h3", "", title)
     if finding.marks:
         origin = (
@@ -181,7 +185,7 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
             caption += f" Dots are steps of {finding.record}."
         if finding.fatal_s is not None:
             caption += " The ring marks the step after which the outcome was final."
-        yield responsive_svg(caption, _WIDTH, partial(_picture, finding))
+        yield responsive_svg(caption, _WIDTH, partial(_draw_timeline, finding))
         yield element("p", "dim", caption)
     yield element("pre", "", "\n".join(finding.story))
     for label, text in finding_advice(finding, verdict.again(finding)):
@@ -191,7 +195,7 @@ def _finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]
         yield element("pre", "output", "\n".join(finding.output))
 
 
-def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
+def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
     """Return the steps of a run over time, with a lane for each kind, and their height."""
     marks = finding.marks
     bottom = _TOP + len(_LANES) * _LANE
@@ -217,7 +221,8 @@ def _picture(finding: Finding, width: int) -> tuple[Markup, int]:
         shapes += [element("text", "", name, x=0, y=y + 4), element("path", "step", d=strokes)]
         for at_s, kind, is_own in own:
             hint = element("title", "", f"{at_s:.3f} s: {kind}")
-            shapes += [element("circle", "", hint, cx=x_of(at_s), cy=y, r=5)] * is_own
+            if is_own:
+                shapes.append(element("circle", "", hint, cx=x_of(at_s), cy=y, r=5))
             fatal_y = y if at_s == finding.fatal_s else fatal_y
     if finding.fatal_s is not None:
         hint = element("title", "", finding.cause)

@@ -15,7 +15,7 @@ from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
-from minikafka.check.checking import CheckInterrupted, verdict_for
+from minikafka.check.checking import CheckInterrupted, execute_check
 from minikafka.check.verdict import Progress, Verdict
 from minikafka.cli.engines import resolve_dask_scheduler
 from minikafka.cli.failures import UsageFailed
@@ -49,7 +49,7 @@ def check_command(
             interrupt_on_signals() as signals,
             _show_progress(1 if options.episode else len(options.seeds)) as progress,
         ):
-            verdict = verdict_for(options, progress, partial(_run_interruptibly, signals))
+            verdict = execute_check(options, progress, partial(_run_interruptibly, signals))
     except CheckImpossible as error:
         for line in error.output:
             show_note(line)

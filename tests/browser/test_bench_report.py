@@ -13,7 +13,7 @@ from minikafka.bench.report.page import results_page
 from minikafka.bench.results import ExperimentResults, FaultSpan, Stall
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import JudgedRun, verdict_of
+from minikafka.check.verdict import JudgedRun, build_verdict
 from minikafka.check.verdict_files import write_files
 from tests.support.experiment_results import paused_row, results_of
 
@@ -162,7 +162,7 @@ def test_page_of_a_check_marks_the_fatal_step_and_lists_its_runs(
         output=["no space left"],
     )
     runs = [JudgedRun(0, ["SIGTERM"], []), JudgedRun(1, ["a kill after a commit"], [finding])]
-    write_files(options, verdict_of(options, "50 of 50 records have a result", runs, [], {}))
+    write_files(options, build_verdict(options, "50 of 50 records have a result", runs, [], {}))
     page.set_viewport_size({"width": width, "height": 900})
     page.goto((tmp_path / "a.html").as_uri())
     assert page.evaluate("document.documentElement.scrollWidth") <= width

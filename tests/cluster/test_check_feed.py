@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.process.program_feed import ProgramFeed, move_log_start
-from minikafka.check.process.program_input import input_topics
+from minikafka.check.process.program_input import discover_input_topics
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.harness.record_reader import InputRecord
@@ -53,4 +53,4 @@ async def test_input_topic_is_detected_for_a_program_that_exits_when_idle() -> N
     """Such a program may end before it asks for its offsets, or directly afterwards."""
     pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
     options = CheckOptions(program=(sys.executable, "-c", BRIEF, "{dir}/starts"))
-    assert await input_topics(options, "1") == {"orders": 3}
+    assert await discover_input_topics(options, "1") == {"orders": 3}

@@ -36,19 +36,21 @@ class CommitRule:
         """Apply the rule only to records that are written from now on."""
         self._earlier = set(self._run.recorder.inputs)
 
-    def suspects(self) -> list[str]:
+    def committed_without_result(self) -> list[str]:
         """Return the committed records that had no result at the last reading.
 
         If results have no ids, these are all committed records of the episode.
         """
         inputs = self._run.recorder.inputs
         progress = self._run.progress
-        waiting = progress.lacking() if self._baseline.compare == "ids" else inputs
+        waiting = (
+            progress.records_lacking_results() if self._baseline.compare == "ids" else inputs
+        )
         new = (name for name in waiting if name not in self._earlier)
         committed = [name for name in new if self._is_committed(inputs[name])]
         if not committed:
             return []
-        in_retry_topic = self._baseline.names_in(progress.forwarded())
+        in_retry_topic = self._baseline.record_ids_in(progress.uncommitted_forwarded_records())
         return [name for name in committed if name not in in_retry_topic]
 
     def _is_committed(self, position: Position) -> bool:
@@ -60,10 +62,10 @@ class CommitRule:
 
     async def is_broken(self) -> bool:
         """Return True if a record was committed before a reading that lacks its result."""
-        suspects = set(self.suspects())
+        suspects = set(self.committed_without_result())
         if suspects:
             await self._run.results.read()
-        return not suspects.isdisjoint(self.suspects())
+        return not suspects.isdisjoint(self.committed_without_result())
 
     async def watch(self, is_armed: Callable[[], bool], on_broken: Callable[[], None]) -> None:
         """Test the rule at each commit until it is broken.
@@ -75,13 +77,13 @@ class CommitRule:
         held = 0
         pause_s = READING_MAX_S
 
-        def holds_response() -> bool:
+        def should_hold_response() -> bool:
             is_affordable = held < HELD_COMMITS_MAX and run.results.quickest_s < READING_MAX_S
             if is_armed() and is_affordable:
                 arrived.set()
             return arrived.is_set()
 
-        rule = FaultRule("OffsetCommit", hold=True, after=True, when=holds_response)
+        rule = FaultRule("OffsetCommit", hold=True, after=True, when=should_hold_response)
         while True:
             arrived.clear()
             with run.cluster.faults.add(rule) as hold:

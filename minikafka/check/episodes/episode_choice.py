@@ -20,7 +20,7 @@ from minikafka.check.episode import (
     SinkName,
     generated_episode,
 )
-from minikafka.check.input_records import CheckInput, record_names
+from minikafka.check.input_records import CheckInput, find_record_ids
 from minikafka.check.process.relay import relay_name
 from minikafka.check.process.relay_advice import relay_advice
 from minikafka.check.process.sqlite_sink import SQLITE
@@ -61,19 +61,31 @@ class EpisodeChoice:
     """
 
     def __init__(
-        self, options: CheckOptions, given: CheckInput, baseline: Baseline, *, is_single: bool
+        self,
+        options: CheckOptions,
+        check_input: CheckInput,
+        baseline: Baseline,
+        *,
+        is_single: bool,
     ) -> None:
         self._options = options
         self._baseline = baseline
-        self._sinks = list(_sinks(baseline))
-        self._reasons = dict(_reasons(options, given, baseline, is_single=is_single))
+        self._sinks = list(_program_sinks(baseline))
+        self._reasons = dict(
+            _inapplicable_faults(options, check_input, baseline, is_single=is_single)
+        )
         self.left_out: dict[str, str] = {}
-        self.named = [episode for episode in NAMED if self._accept_named(episode)]
-        self.generated = list(self._generate())
-        if self.named and (advice := self._uncontrolled()) and "store-down" in options.faults:
+        self.named = [episode for episode in NAMED if self._accept_or_note_omission(episode)]
+        self.generated = list(self._generate_episodes())
+        if (
+            self.named
+            and (advice := self._uncontrolled_store_advice())
+            and "store-down" in options.faults
+        ):
             # Even if the fault has other sinks, the verdict must name the one that it lacks.
-            is_named = advice in self.left_out.values()
-            self.left_out |= {} if is_named else {"faults of another store": advice}
+            is_mentioned = advice in self.left_out.values()
+            if not is_mentioned:
+                self.left_out["faults of another store"] = advice
         for sink in self._sinks:
             if not self._can_answer_with_error(sink) and "store-error" in options.faults:
                 self.left_out[f"an error from {sink.name}"] = (
@@ -82,15 +94,17 @@ class EpisodeChoice:
         if "store-error" in options.fault and all(s.kind != "relay" for s in self._sinks):
             self.left_out[FAULTS["store-error"]] = "it needs {via:HOST:PORT}"
 
-    def _accept_named(self, episode: Episode) -> bool:
+    def _accept_or_note_omission(self, episode: Episode) -> bool:
         """Return True if an episode fits. Otherwise, add it to `left_out` if that matters."""
         if episode.fault not in self._options.faults:
             return False
-        why = self._reasons.get(episode.fault, self._reasons.get(episode.step))
+        why = self._reasons.get(episode.fault, self._reasons.get(episode.kill_step))
         if why is None and NAMED[episode] and not self._sinks_for(episode):
-            why = self._why_no_sink(episode)
-        if why or (why == "" and episode.fault in self._options.fault and not episode.step):
-            self.left_out[episode.words] = why or "the program has no step for it"
+            why = self._explain_missing_sink(episode)
+        if why or (
+            why == "" and episode.fault in self._options.fault and not episode.kill_step
+        ):
+            self.left_out[episode.description] = why or "the program has no step for it"
         return why is None
 
     def _sinks_for(self, episode: Episode) -> list[SinkName]:
@@ -98,20 +112,22 @@ class EpisodeChoice:
         sinks = [sink for sink in self._sinks if sink.kind in kinds]
         if episode.fate == "slow":  # which needs several partitions of a topic
             others = [sink for sink in sinks if sink.kind != "topic"]
-            return others + [sink for sink in sinks if sink.name in self._baseline.spreadable]
+            return others + [
+                sink for sink in sinks if sink.name in self._baseline.repartitionable_topics
+            ]
         return sinks
 
     def _can_answer_with_error(self, sink: SinkName) -> bool:
         return sink.kind != "relay" or sink.name in self._baseline.usage.known_protocols
 
-    def _uncontrolled(self) -> str:
+    def _uncontrolled_store_advice(self) -> str:
         """Return advice if the program writes to a store that the check cannot disturb."""
         options = self._options
         usage = self._baseline.usage
         for host, port in options.relayed.values():
             if relay_name(host, port) not in usage.stores:
                 return f"the program sent nothing through {{via:{host}:{port}}}"
-        if COMMAND in self._baseline.places and not usage.stores and not usage.in_memory:
+        if COMMAND in self._baseline.sinks and not usage.stores and not usage.in_memory:
             return f"the check cannot disturb the store of the results; {relay_advice(options)}"
         if usage.servers:
             return (
@@ -119,35 +135,37 @@ class EpisodeChoice:
             )
         return ""
 
-    def _why_no_sink(self, episode: Episode) -> str | None:
+    def _explain_missing_sink(self, episode: Episode) -> str | None:
         """Return why a fault without a sink is left out, or None if it takes place nevertheless."""
-        is_log = self._baseline.is_log
+        is_log = self._baseline.has_only_log_sinks
         if episode.name == "stop" or (episode.name == "kill-after-result" and is_log):
             return None
-        if "relay" in NAMED[episode] and self._uncontrolled():
-            return self._uncontrolled()
-        if episode.step and not is_log:
+        if "relay" in NAMED[episode] and self._uncontrolled_store_advice():
+            return self._uncontrolled_store_advice()
+        if episode.kill_step and not is_log:
             return "the check cannot see when the program writes one"
         return ""
 
     # --- seeds -----------------------------------------------------------------------------------
 
     @property
-    def _repeated(self) -> list[Episode]:
+    def _recurring_episodes(self) -> list[Episode]:
         """The episodes of the seeds after the first cycle."""
         chosen = self._options.fault
         return [e for e in self.named if e.name not in _ONCE or chosen] or self.named
 
-    def episode_of(self, seed: int) -> Episode:
+    def episode_for_seed(self, seed: int) -> Episode:
         """Return the episode of a seed. The seeds with one fault take its sinks in turn."""
         if not self.named:
             return self.generated[seed % len(self.generated)]._replace(seed=seed)
         if 0 <= seed < len(self.named):
-            return self._in_cycle(self.named[seed], 0)._replace(seed=seed)
-        cycles, index = divmod(seed - len(self.named), len(self._repeated))
-        return self._in_cycle(self._repeated[index], abs(cycles + 1))._replace(seed=seed)
+            return self._variant_for_cycle(self.named[seed], 0)._replace(seed=seed)
+        cycles, index = divmod(seed - len(self.named), len(self._recurring_episodes))
+        return self._variant_for_cycle(
+            self._recurring_episodes[index], abs(cycles + 1)
+        )._replace(seed=seed)
 
-    def _in_cycle(self, episode: Episode, cycle: int) -> Episode:
+    def _variant_for_cycle(self, episode: Episode, cycle: int) -> Episode:
         name = f"{episode.name}.{cycle + 1}" if cycle else episode.name
         sinks = self._sinks_for(episode)
         if not sinks:
@@ -157,25 +175,25 @@ class EpisodeChoice:
         fate = "outage" if episode.name == "refuse" and turn else episode.fate
         return episode._replace(name=name, fate=fate, sink=sinks[index], turn=turn)
 
-    def _later_episode(self, episode: Episode, cycle: int) -> Episode:
-        repeated = self._repeated
+    def _episode_in_later_cycle(self, episode: Episode, cycle: int) -> Episode:
+        repeated = self._recurring_episodes
         seed = len(self.named) + (cycle - 1) * len(repeated) + repeated.index(episode)
-        return self.episode_of(seed)
+        return self.episode_for_seed(seed)
 
     # --- combinations ----------------------------------------------------------------------------
 
-    def _generate(self) -> Iterator[Episode]:
+    def _generate_episodes(self) -> Iterator[Episode]:
         if "kill" in self._options.faults and self._baseline.shows_early_commits:
             yield STEADY_INPUT
         seeds = {e.fault: seed for seed, e in reversed(list(enumerate(self.named)))}
         for position, event, fate in product(POSITIONS, ("", *SECOND_EVENTS), FATES):
             parts = generated_episode(fate, position, event)
             for cycle in range(len(self._sinks_for(parts))):
-                episode = self._in_cycle(parts, cycle)
-                if self._fits(episode):
+                episode = self._variant_for_cycle(parts, cycle)
+                if self._is_applicable(episode):
                     yield episode._replace(seed=seeds.get(episode.fault, 0))
 
-    def _fits(self, episode: Episode) -> bool:
+    def _is_applicable(self, episode: Episode) -> bool:
         sink = episode.sink
         assert sink is not None
         faults = {episode.fault}
@@ -219,10 +237,10 @@ class EpisodeChoice:
     def default_episodes(self) -> list[Episode]:
         """Return the episodes of a check without `--runs`, the most important first."""
         first_cycle = range(len(self.named))
-        episodes = list(map(self.episode_of, first_cycle))
+        episodes = list(map(self.episode_for_seed, first_cycle))
         episodes += [
-            self._later_episode(episode, cycle)
-            for episode in self._repeated
+            self._episode_in_later_cycle(episode, cycle)
+            for episode in self._recurring_episodes
             for cycle in range(1, len(self._sinks_for(episode)))
         ]
         # Most programs handle errors least well, and a kill tells more than a hold alone.
@@ -232,7 +250,7 @@ class EpisodeChoice:
             key=lambda e: (e.event != "kill" and e.fate != "outage", e.fate != "error"),
         )
         if self._options.fault and self.named:
-            episodes += map(self.episode_of, self._options.seeds)
+            episodes += map(self.episode_for_seed, self._options.seeds)
         return list(dict.fromkeys(episodes))
 
     def episode_named(self, name: str) -> Episode:
@@ -241,11 +259,13 @@ class EpisodeChoice:
         Raises:
             CheckImpossible: no episode with that name fits the program.
         """
-        fitting = [*map(self.episode_of, range(len(self.named))), *self.generated]
+        fitting = [*map(self.episode_for_seed, range(len(self.named))), *self.generated]
         base, _, number = name.partition(".")
         if number.isdecimal() and int(number) > 1:
-            later = (episode for episode in self._repeated if episode.name == base)
-            fitting += [self._later_episode(episode, int(number) - 1) for episode in later]
+            later = (episode for episode in self._recurring_episodes if episode.name == base)
+            fitting += [
+                self._episode_in_later_cycle(episode, int(number) - 1) for episode in later
+            ]
         by_name = {episode.name: episode for episode in fitting}
         if name not in by_name:
             raise CheckImpossible(
@@ -263,55 +283,64 @@ class EpisodeChoice:
         return episode.fault != "bad-record"
 
 
-def _sinks(baseline: Baseline) -> Iterator[SinkName]:
+def _program_sinks(baseline: Baseline) -> Iterator[SinkName]:
     """Yield the sinks of a program, those with its results first."""
     usage = baseline.usage
-    yield from (SinkName("topic", topic) for topic in baseline.outputs)
-    if RECEIVER in baseline.places:
+    yield from (SinkName("topic", topic) for topic in baseline.output_topics)
+    if RECEIVER in baseline.sinks:
         yield SinkName("receiver", RECEIVER)
     yield from (SinkName("relay", name) for name in usage.stores if name != SQLITE)
-    if SQLITE in usage.stores and COMMAND in baseline.places:
+    if SQLITE in usage.stores and COMMAND in baseline.sinks:
         yield SinkName("sqlite", SQLITE)
     for topic in baseline.intermediate_topics:
         if topic in usage.written and topic not in usage.changelogs:
             yield SinkName("topic", topic)
 
 
-def _reasons(
-    options: CheckOptions, given: CheckInput, baseline: Baseline, *, is_single: bool
+def _inapplicable_faults(
+    options: CheckOptions, check_input: CheckInput, baseline: Baseline, *, is_single: bool
 ) -> Iterator[tuple[str, str]]:
     """Yield the faults and steps that do not fit, with the reason; "" if it needs no mention."""
     usage = baseline.usage
-    if baseline.outputs and (lone := _lone_topics(usage.created, usage.written)):
+    if baseline.output_topics and (
+        lone := _format_unreplicated_topics(usage.created, usage.written)
+    ):
         yield "power", f"the program creates {lone} with one replica, which it would lose"
     if not usage.commits:
-        why = "the program did not commit in time" if usage.groups and given.topics else ""
+        why = (
+            "the program did not commit in time" if usage.groups and check_input.topics else ""
+        )
         yield from ((name, why) for name in ("commit", "refuse-commit"))
     if not usage.keeps_files:
         yield "lost-disk", "the program keeps no file in {dir}" if usage.changelogs else ""
-    elif "lost-disk" not in options.fault and COMMAND in baseline.places:
+    elif "lost-disk" not in options.fault and COMMAND in baseline.sinks:
         yield "lost-disk", ""  # its files may be its results
     elif "lost-disk" not in options.fault and not usage.changelogs:
         yield "lost-disk", "no changelog restores its files; to try it, add --fault lost-disk"
     if not system.HAS_SIGTERM:
         yield "stop", "this system has no SIGTERM"
-    yield from _reasons_of_input(given, baseline)
-    if not (usage.groups and given.topics):
+    yield from _faults_inapplicable_to_input(check_input, baseline)
+    if not (usage.groups and check_input.topics):
         yield from ((name, "") for name in ("second-instance", "pause"))
     elif is_single or usage.in_memory:
         yield "second-instance", "two instances cannot share its port or its state"
 
 
-def _reasons_of_input(given: CheckInput, baseline: Baseline) -> Iterator[tuple[str, str]]:
-    if not (given.records and given.topics):
+def _faults_inapplicable_to_input(
+    check_input: CheckInput, baseline: Baseline
+) -> Iterator[tuple[str, str]]:
+    if not (check_input.records and check_input.topics):
         yield from ((name, "") for name in ("fetch", "abort-input", "bad-record"))
     elif baseline.compare != "ids" or not any(
-        record_names(given.topics, repr((each.key, each.value))) for each in given.spare[:1]
+        find_record_ids(check_input.topics, repr((record.key, record.value)))
+        for record in check_input.spare[:1]
     ):
         yield "abort-input", "it needs a template, and results with ids"
 
 
-def _lone_topics(created: Mapping[str, Mapping[str, str]], written: Sequence[str]) -> str:
+def _format_unreplicated_topics(
+    created: Mapping[str, Mapping[str, str]], written: Sequence[str]
+) -> str:
     return format_list(
         name for name in written if created.get(name, {}).get("replication.factor") == "1"
     )

@@ -10,13 +10,15 @@ from minikafka.check.process.sinks import Disturbance, fault_rule
 from minikafka.cluster.internals import image_of
 
 
-def refusing_commit(stage: Stage, is_due: Callable[[], bool] = lambda: True) -> Disturbance:
+def commit_refusal_fault(
+    stage: Stage, is_due: Callable[[], bool] = lambda: True
+) -> Disturbance:
     """Refuse one commit during the block, as a coordinator does when the group rebalances."""
     is_transactional = stage.usage.transactional
     api = "TxnOffsetCommit" if is_transactional else "OffsetCommit"
     error = "ILLEGAL_GENERATION" if is_transactional else "REBALANCE_IN_PROGRESS"
 
-    def refuses() -> bool:
+    def refuse_if_due() -> bool:
         if not is_due():
             return False
         stage.run.recorder.add(
@@ -24,16 +26,16 @@ def refusing_commit(stage: Stage, is_due: Callable[[], bool] = lambda: True) -> 
         )
         return True
 
-    return fault_rule(stage.run.cluster, api, error=error, times=1, when=refuses)
+    return fault_rule(stage.run.cluster, api, error=error, times=1, when=refuse_if_due)
 
 
 async def refuse_commit(stage: Stage) -> bool:
     """Refuse a commit, and let the program react."""
-    with refusing_commit(stage) as has_met:
-        stage.has_met = has_met
-        await stage.write_until(has_met, waits_s=(stage.usage.commit_s or 0.0) + 1)
-    await stage.until_idle()
-    return has_met()
+    with commit_refusal_fault(stage) as has_fired:
+        stage.has_fired = has_fired
+        await stage.write_until(has_fired, waits_s=(stage.usage.commit_s or 0.0) + 1)
+    await stage.wait_until_idle()
+    return has_fired()
 
 
 async def cut_power_of_leader(stage: Stage) -> bool:
@@ -57,21 +59,21 @@ async def cut_power_of_leader(stage: Stage) -> bool:
         broker=leader,
         delay=0.001,
         after=True,
-    ) as has_met:
-        is_met = await stage.write_until(has_met)
+    ) as has_fired:
+        did_fire = await stage.write_until(has_fired)
         await run.sleep(WORK_S)
     await cluster.crash(leader, "power")
     text = f"broker {leader}, the leader of {topic}-{partition}, lost power"
     run.recorder.add("disrupted", text=text)
     cluster.network.heal()
-    await run.until(lambda: cluster.leader(topic, partition) not in (leader, None))
+    await run.wait_until(lambda: cluster.leader(topic, partition) not in (leader, None))
     run.recorder.add(
         "event", text=f"broker {cluster.leader(topic, partition)} became the leader"
     )
     await cluster.restart(leader)
     await cluster.wait_in_sync(timeout=run.context.timeout_s)
     run.view.note_activity()
-    return is_met
+    return did_fire
 
 
 async def move_input_leaders(stage: Stage) -> bool:
@@ -86,7 +88,7 @@ async def move_input_leaders(stage: Stage) -> bool:
     if has_moved:
         run.recorder.add("event", text="the input partitions got new leaders")
         await run.feed.write(min(stage.portions.during, stage.spare_count), at_once=False)
-        await stage.until(lambda: run.progress.has_caught_up, TIMER_S / 2)
+        await stage.wait_until(lambda: run.progress.has_caught_up, TIMER_S / 2)
     return has_moved
 
 
@@ -119,6 +121,6 @@ async def write_bad_record(stage: Stage) -> bool:
     if not feed.left:
         return False
     stage.run.view.awaits_retries = False  # no retry can parse it
-    await feed.write_bad(feed.left[0])
+    await feed.write_unparsable(feed.left[0])
     await feed.write(stage.portions.backlog)
     return True

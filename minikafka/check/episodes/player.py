@@ -10,8 +10,8 @@ from minikafka.check.application_run import CONFIRMING_KILL
 from minikafka.check.episodes import kafka_events, process_events
 from minikafka.check.episodes.stage import Stage
 from minikafka.check.episodes.write_faults import disturb_writes, join_second_instance
-from minikafka.check.process.calm_feed import FEED_S, trickle
-from minikafka.check.process.program_engines import end_tasks
+from minikafka.check.process.calm_feed import FEED_S, feed_gradually
+from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.process.program_run import ProgramRun
 
 EVENTS: Mapping[str, Callable[[Stage], Awaitable[bool]]] = {
@@ -21,7 +21,7 @@ EVENTS: Mapping[str, Callable[[Stage], Awaitable[bool]]] = {
     "kill-before-commit": partial(process_events.kill_at_commit, after=False),
     "kill-after-commit": partial(process_events.kill_at_commit, after=True),
     "steady-input": process_events.feed_at_commits,
-    "stop": process_events.stop_at_work,
+    "stop": process_events.terminate_while_processing,
     "lost-disk": process_events.lose_disk,
     "pause": process_events.pause_past_session,
     "second-instance": join_second_instance,
@@ -53,10 +53,10 @@ class EpisodePlayer:
             if run.played and len(run.feed.left) < stage.portions.total:
                 break
             run.played.append(stage.report)
-            await self._play(stage)
+            await self._play_episode(stage)
             if not run.plan.is_shared or not await self._await_recovery(stage):
                 break
-            run.allow(run.clock.since(stage.report.began_s))
+            run.extend_deadline(run.clock.since(stage.report.began_s))
             if stage.report.faults != [CONFIRMING_KILL] or not stage.episode.fate:
                 waiting.pop(0)  # otherwise the kill came before the fault, which is still due
             else:
@@ -66,28 +66,28 @@ class EpisodePlayer:
             run.progress.canaries = run.feed.latest
         run.feed.end_input()
 
-    async def _play(self, stage: Stage) -> None:
+    async def _play_episode(self, stage: Stage) -> None:
         run = self._run
         episode = stage.episode
         if stage.portions.before:
-            await trickle(run, stage.portions.before, FEED_S / 3)
-            await stage.until_idle()
+            await feed_gradually(run, stage.portions.before, FEED_S / 3)
+            await stage.wait_until_idle()
             stage.rule.excuse_earlier_records()
         watching = asyncio.create_task(self._watch_commits(stage))
         try:
             if episode.fate:
                 await disturb_writes(stage)
             elif await EVENTS[episode.event](stage):
-                stage.report.faults.insert(0, episode.words)
+                stage.report.faults.insert(0, episode.description)
             await run.feed.write(stage.portions.during, at_once=False)
             if not watching.done():
-                await stage.until_idle(lambda: not run.progress.lacking())
+                await stage.wait_until_idle(lambda: not run.progress.records_lacking_results())
             if watching.done():
                 watching.result()
         finally:
-            await end_tasks([watching])
+            await cancel_and_wait([watching])
         stage.report.output = stage.report.output or run.supervisor.output()
-        await run.until_located()
+        await run.wait_until_fetching()
         count = stage.portions.during if run.plan.is_shared else len(run.feed.left)
         await run.feed.write(count, at_once=False)
         run.progress.canaries = run.feed.latest
@@ -98,20 +98,22 @@ class EpisodePlayer:
         if not stage.baseline.shows_early_commits or episode.fault == "stop":
             return  # a kill would take the place of SIGTERM
 
-        def fate_in_force() -> str:
-            return episode.fate if stage.has_met() else ""
+        def active_write_fault() -> str:
+            return episode.fate if stage.has_fired() else ""
 
-        def is_armed() -> bool:
+        def should_check_commits() -> bool:
             # The fault of a seed keeps its moment, and a run of its own has no second chance.
-            is_due = stage.has_met() or (episode.is_generated and self._run.plan.is_shared)
+            is_due = stage.has_fired() or (episode.is_generated and self._run.plan.is_shared)
             # A program with an outbox breaks the rule at each commit. One kill for each fate
             # is enough to show that it does no harm.
-            is_open = fate_in_force() not in self._survived_fates
+            is_open = active_write_fault() not in self._survived_fates
             return is_due and is_open and not stage.is_ended
 
-        def confirm() -> None:
-            self._survived_fates.add(fate_in_force())  # the run ends if it does not survive
-            if episode.event == "kill" and stage.has_met():
+        def confirm_loss_by_kill() -> None:
+            self._survived_fates.add(
+                active_write_fault()
+            )  # the run ends if it does not survive
+            if episode.event == "kill" and stage.has_fired():
                 stage.kill()
             elif "kill" in self._run.context.options.faults:
                 stage.kill("at this commit")
@@ -119,7 +121,7 @@ class EpisodePlayer:
             else:
                 stage.report.has_suspicion = True
 
-        await stage.rule.watch(is_armed, confirm)
+        await stage.rule.watch(should_check_commits, confirm_loss_by_kill)
 
     async def _await_recovery(self, stage: Stage) -> bool:
         """Return True when the program has all its results, and can meet the next episode."""
@@ -127,14 +129,16 @@ class EpisodePlayer:
         progress = run.progress
 
         def has_recovered() -> bool:
-            if run.supervisor.is_ending or not (progress.is_whole and progress.has_caught_up):
+            if run.supervisor.is_ending or not (
+                progress.has_all_results and progress.has_caught_up
+            ):
                 return False
             return progress.is_committed or (
                 stage.usage.commit_s is not None and stage.is_idle()
             )
 
-        await run.until(lambda: has_recovered() or run.is_idle or run.is_over())
+        await run.wait_until(lambda: has_recovered() or run.is_idle or run.is_over())
         await run.results.read()
-        stage.report.repeated = stage.baseline.repeated(run.results.results)
-        is_alone = run.supervisor.instances == 1 and not run.has_given_up
-        return is_alone and progress.is_whole and not progress.has_new_values()
+        stage.report.repeated = stage.baseline.duplicated_records(run.results.results)
+        is_alone = run.supervisor.instance_count == 1 and not run.has_given_up
+        return is_alone and progress.has_all_results and not progress.has_new_values()

@@ -21,13 +21,13 @@ STEADY_GAP_S = 0.05
 
 
 @contextmanager
-def _killing(
+def _kill_at_request(
     stage: Stage, api: str, *, nth: int, after: bool, topic: str | None = None
 ) -> Iterator[Callable[[], bool]]:
     """Kill the program when a request arrives, which then takes effect or not."""
     left = nth
 
-    def arrived() -> bool:
+    def kill_on_nth_request() -> bool:
         nonlocal left
         left -= 1
         if not left:
@@ -36,7 +36,7 @@ def _killing(
 
     # A rule lets the journal see a request whose connection is closed.
     action: dict[str, Any] = {"delay": 0.001, "after": True} if after else {"drop": True}
-    with fault_rule(stage.run.cluster, api, topic=topic, when=arrived, **action):
+    with fault_rule(stage.run.cluster, api, topic=topic, when=kill_on_nth_request, **action):
         yield lambda: left <= 0
 
 
@@ -48,9 +48,9 @@ async def kill_before_fetch(stage: Stage) -> bool:
 
 async def kill_after_fetch(stage: Stage) -> bool:
     """Kill the program a moment after a delivery, so that it has begun its work."""
-    if has_met := await stage.write_until_step("received"):
+    if has_fired := await stage.write_until_step("received"):
         stage.kill()
-    return has_met
+    return has_fired
 
 
 async def kill_after_result(stage: Stage) -> bool:
@@ -58,13 +58,13 @@ async def kill_after_result(stage: Stage) -> bool:
     sink = stage.episode.sink
     if sink is not None and sink.kind == "topic":
         nth = stage.draw_nth_write()
-        killing = _killing(stage, "Produce", topic=sink.name, nth=nth, after=True)
+        killing = _kill_at_request(stage, "Produce", topic=sink.name, nth=nth, after=True)
     else:
         # A small backlog may have no second or third result.
         nth = stage.draws.randint(1, 3) if stage.portions.backlog > 3 else 1
-        killing = stage.run.recorder.at_step("sent", stage.kill, nth)
-    with killing as has_met:
-        return await stage.write_until(has_met)
+        killing = stage.run.recorder.trigger_at_step("sent", stage.kill, nth)
+    with killing as has_fired:
+        return await stage.write_until(has_fired)
 
 
 async def kill_at_commit(stage: Stage, *, after: bool) -> bool:
@@ -72,7 +72,7 @@ async def kill_at_commit(stage: Stage, *, after: bool) -> bool:
     usage = stage.usage
     api = "EndTxn" if usage.transactional else "OffsetCommit"
     if usage.commit_s is not None:
-        return await _kill_at_timer(stage, api, usage.commit_s, after=after)
+        return await _kill_at_timed_commit(stage, api, usage.commit_s, after=after)
     if after and stage.episode.turn % 2 and stage.baseline.shows_early_commits:
         has_committed = await feed_at_commits(stage)
         stage.kill()
@@ -80,23 +80,25 @@ async def kill_at_commit(stage: Stage, *, after: bool) -> bool:
     # Such a program commits about three times or more in its backlog.
     is_frequent = 2 * usage.commits > len(stage.baseline.counts) > 20
     nth = stage.draws.randint(1, 3) if is_frequent and not stage.run.plan.is_shared else 1
-    with _killing(stage, api, nth=nth, after=after) as has_met:
-        return await stage.write_until(has_met, waits_s=1)
+    with _kill_at_request(stage, api, nth=nth, after=after) as has_fired:
+        return await stage.write_until(has_fired, waits_s=1)
 
 
-async def _kill_at_timer(stage: Stage, api: str, interval_s: float, *, after: bool) -> bool:
+async def _kill_at_timed_commit(
+    stage: Stage, api: str, interval_s: float, *, after: bool
+) -> bool:
     """Keep the program busy at the next commit of its timer."""
     run = stage.run
     count = max(stage.portions.backlog, stage.spare_count)
     lead_s = max(count * STEADY_GAP_S, min(1.0, stage.usage.step_s)) / 2
-    await stage.until_commit_is_due(lead_s)
-    with _killing(stage, api, nth=1, after=after) as has_met:
+    await stage.wait_until_commit_is_due(lead_s)
+    with _kill_at_request(stage, api, nth=1, after=after) as has_fired:
         for _ in range(count):
             await run.feed.write(1)
             await run.sleep(STEADY_GAP_S)
-            if has_met():
+            if has_fired():
                 return True
-        return await run.until(has_met, 2 * interval_s + stage.usage.step_s)
+        return await run.wait_until(has_fired, 2 * interval_s + stage.usage.step_s)
 
 
 async def feed_at_commits(stage: Stage) -> bool:
@@ -107,7 +109,7 @@ async def feed_at_commits(stage: Stage) -> bool:
 
     has_fed = False
 
-    async def feed() -> None:
+    async def write_more_input() -> None:
         nonlocal has_fed
         count = min(2 * len(stage.usage.located), len(run.feed.left) - reserve)
         if count > 0:
@@ -118,11 +120,13 @@ async def feed_at_commits(stage: Stage) -> bool:
     def has_committed() -> bool:
         return stage.is_ended or run.recorder.usage.commits > commits
 
-    stage.has_met = lambda: True
-    stage.rule.on_commit = feed
+    stage.has_fired = lambda: True
+    stage.rule.on_commit = write_more_input
     await run.feed.write(1)
-    await stage.until(has_committed, 1 + (stage.usage.commit_s or 0) + 2 * stage.usage.step_s)
-    await stage.until_idle()
+    await stage.wait_until(
+        has_committed, 1 + (stage.usage.commit_s or 0) + 2 * stage.usage.step_s
+    )
+    await stage.wait_until_idle()
     stage.rule.on_commit = None
     if stage.episode.is_generated and not has_fed:
         stage.report.not_covered = "it needs spare records, and results that are quick to read"
@@ -130,7 +134,7 @@ async def feed_at_commits(stage: Stage) -> bool:
     return has_committed()
 
 
-async def stop_at_work(stage: Stage) -> bool:
+async def terminate_while_processing(stage: Stage) -> bool:
     """Send SIGTERM to a program whose writes the check cannot hold, when it has begun its work."""
     await stage.write_until_step("received" if stage.usage.located else "sent")
     stage.terminate()
@@ -141,10 +145,12 @@ async def lose_disk(stage: Stage) -> bool:
     """Kill the program when it has committed its work, and remove what it created in `{dir}`."""
     run = stage.run
     await run.feed.write(stage.portions.backlog)
-    await stage.until_idle()
-    await run.until(lambda: run.progress.is_committed, 2 * (stage.usage.commit_s or WORK_S))
+    await stage.wait_until_idle()
+    await run.wait_until(
+        lambda: run.progress.is_committed, 2 * (stage.usage.commit_s or WORK_S)
+    )
     stage.kill()
-    await run.supervisor.until_ended()
+    await run.supervisor.wait_until_exited()
     paths = run.context.program_files()
     for path in paths:
         if path.is_dir() and not path.is_symlink():
@@ -162,26 +168,26 @@ async def pause_past_session(stage: Stage) -> bool:
     supervisor = run.supervisor
     if supervisor.is_ending:
         return False
-    tree = supervisor.first
+    tree = supervisor.oldest_instance
     members = len(view.members)
     await stage.write_until_step("received")
     tree.pause(True)
     try:
         run.recorder.add("disrupted", text="the program was paused until its session expired")
-        await supervisor.expire(connected=True)
+        await supervisor.expire_sessions(connected=True)
         if not run.plan.is_single and not stage.usage.in_memory:
             await supervisor.start()
-            await run.until(
-                lambda: len(view.members) > members or supervisor.instances < 2,
+            await run.wait_until(
+                lambda: len(view.members) > members or supervisor.instance_count < 2,
                 run.context.start_timeout_s,
             )
             run.recorder.add("rebalanced", text="a second instance got the partitions")
             idle_s = 2 * WORK_S + stage.usage.step_s
-            await run.until(lambda: run.clock.since(view.active_s) > idle_s, TIMER_S)
+            await run.wait_until(lambda: run.clock.since(view.active_s) > idle_s, TIMER_S)
     finally:
         tree.pause(False)
     run.recorder.add("event", text="the paused instance continued")
     members = len(view.members)
-    await run.until(lambda: len(view.members) > members or tree.has_program_ended, TIMER_S)
+    await run.wait_until(lambda: len(view.members) > members or tree.has_program_ended, TIMER_S)
     view.note_activity()
     return True

@@ -10,9 +10,9 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episodes.player import EpisodePlayer
 from minikafka.check.input_records import CheckInput
-from minikafka.check.input_schemas import register_all, with_schema_ids
+from minikafka.check.input_schemas import register_schemas, with_schema_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.calm_feed import feed_calmly
+from minikafka.check.process.calm_feed import feed_without_faults
 from minikafka.check.process.program_feed import move_log_start
 from minikafka.check.process.program_run import ProgramRun
 from minikafka.check.process.run_context import BROKERS, run_context
@@ -24,7 +24,9 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 _INTERNAL = ("__consumer_offsets", "__transaction_state")
 
 
-async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -> ObservedRun:
+async def run_program(
+    options: CheckOptions, check_input: CheckInput, plan: RunPlan
+) -> ObservedRun:
     """Run the program once.
 
     Raises:
@@ -35,27 +37,35 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
     replicas = BROKERS if events & {"power", "rolling-restart", "leader-change"} else 1
     voters = BROKERS if "rolling-restart" in events else 1
     async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
-        await _create_topics(context.cluster, given, plan, options.output)
-        places = [(name, n) for name, count in given.topics.items() for n in range(count)]
-        await asyncio.gather(*(move_log_start(context.cluster, *each) for each in places))
-        ids = await register_all(context.registry, given.schemas) if context.registry else {}
-        records = list(given.records)
+        await _create_topics(context.cluster, check_input, plan, options.output)
+        partitions = [
+            (name, n) for name, count in check_input.topics.items() for n in range(count)
+        ]
+        await asyncio.gather(
+            *(move_log_start(context.cluster, *partition) for partition in partitions)
+        )
+        ids = (
+            await register_schemas(context.registry, check_input.schemas)
+            if context.registry
+            else {}
+        )
+        records = list(check_input.records)
         if plan.feed != "paced":
             usual = slice(len(records) - plan.further)
             records[usual] = sorted(
                 records[usual], key=lambda r: (r.topic, r.partition), reverse=True
             )
-        records = [with_schema_ids(each, ids) for each in (*records, *given.spare)]
-        run = ProgramRun(context, given, records, plan)
+        records = [with_schema_ids(record, ids) for record in (*records, *check_input.spare)]
+        run = ProgramRun(context, check_input, records, plan)
         try:
             if run.receiver is not None:
                 context.values["http"] = await run.receiver.start(options.receiver_port or 0)
-            await context.begin()
+            await context.prepare()
             await run.start()
             if plan.episodes:
                 await EpisodePlayer(run).play()
             else:
-                await feed_calmly(run)
+                await feed_without_faults(run)
             return await run.finish()
         except CheckImpossible as error:
             error.episode = run.played[-1].name if run.played else ""
@@ -65,7 +75,7 @@ async def run_program(options: CheckOptions, given: CheckInput, plan: RunPlan) -
 
 
 async def _create_topics(
-    cluster: AsyncCluster, given: CheckInput, plan: RunPlan, outputs: Sequence[str]
+    cluster: AsyncCluster, check_input: CheckInput, plan: RunPlan, outputs: Sequence[str]
 ) -> None:
     """Create the input topics, and those that the program uses and does not create itself."""
     usage = None if plan.baseline is None else plan.baseline.usage
@@ -73,9 +83,9 @@ async def _create_topics(
     others = [
         name
         for name in dict.fromkeys([*outputs, *plan.topics, *used])
-        if name not in given.topics
+        if name not in check_input.topics
     ]
-    topics = {**given.topics, **dict.fromkeys(others, 1)}
+    topics = {**check_input.topics, **dict.fromkeys(others, 1)}
     slow = {e.sink.name for e in plan.episodes if e.fate == "slow" and e.sink}
     topics |= {name: BROKERS for name in others if name in slow}
     if all(episode.event != "power" for episode in plan.episodes):
@@ -87,7 +97,8 @@ async def _create_topics(
     for name, partitions in {**dict.fromkeys(_INTERNAL, 1), **topics}.items():
         brokers = [2, 3, 1] if name in others else [1]
         configs = {} if name in others else {"min.insync.replicas": "1"}
-        configs |= {"cleanup.policy": "compact"} if name in _INTERNAL else {}
+        if name in _INTERNAL:
+            configs["cleanup.policy"] = "compact"
         try:
             await admin_of(cluster).create_topic(
                 name, config=configs, replicas=[brokers] * partitions

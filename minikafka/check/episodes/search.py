@@ -14,7 +14,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import EpisodeChoice
-from minikafka.check.findings import Finding, findings_summary, merged_findings
+from minikafka.check.findings import Finding, findings_summary, merge_findings
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.program_engines import gather_all
 from minikafka.check.verdict import JudgedRun, Progress
@@ -66,13 +66,13 @@ class EpisodeSearch:
         failed: list[tuple[Episode, CheckImpossible]] = []
         self._progress.expect(sum(map(len, schedule)))
 
-        async def work() -> None:
+        async def run_waiting_episodes() -> None:
             while waiting and not failed:
                 episodes = list(filter(self._is_needed, waiting.popleft()))
                 if not episodes:
                     continue
                 try:
-                    await self._run(episodes)
+                    await self._run_episodes(episodes)
                 except CheckImpossible as error:
                     culprit = next(
                         (e for e in episodes if e.name == error.episode), episodes[0]
@@ -84,15 +84,15 @@ class EpisodeSearch:
                 )
 
         while waiting:
-            await gather_all(work() for _ in range(jobs))
+            await gather_all(run_waiting_episodes() for _ in range(jobs))
             was_alone = jobs == 1 and all(len(run) == 1 for run in schedule)
             for episode, error in sorted(failed, key=lambda failure: failure[0].seed):
-                if not await self._run_again(episode, error, was_alone=was_alone):
+                if not await self._retry_failed_episode(episode, error, was_alone=was_alone):
                     waiting.clear()
                     break
             jobs = max(1, jobs // 2) if failed else jobs
             failed.clear()
-        await self._confirm()
+        await self._rerun_unsure_episodes()
 
     def _is_needed(self, episode: Episode) -> bool:
         """Return False for a generated episode if some of its faults already lose records."""
@@ -107,10 +107,13 @@ class EpisodeSearch:
                 return False
         return True
 
-    async def _run(self, episodes: Sequence[Episode], wait_factor: float = 1.0) -> None:
-        self._progress.advance(episodes[0].words, 0)
+    async def _run_episodes(
+        self, episodes: Sequence[Episode], wait_factor: float = 1.0
+    ) -> None:
+        self._progress.advance(episodes[0].description, 0)
         run, findings = await self._play(episodes, wait_factor)
-        self.runs += episodes[0] not in self.outcomes
+        if episodes[0] not in self.outcomes:
+            self.runs += 1
         reports = {report.name: report for report in run.episodes}
         for episode in episodes:
             report = reports.get(episode.name)
@@ -125,9 +128,9 @@ class EpisodeSearch:
             self._progress.advance("", episode not in self.outcomes)
             is_unsure = run.is_unsure and report is run.episodes[-1]
             self.outcomes[episode] = _Outcome(report, own, is_unsure)
-            self._announce(episode)
+            self._announce_new_findings(episode)
 
-    def _accusations(self, episode: Episode) -> list[Finding]:
+    def _failing_findings(self, episode: Episode) -> list[Finding]:
         outcome = self.outcomes[episode]
         if outcome.is_unsure or not self._choice.must_survive(episode):
             return []
@@ -135,14 +138,14 @@ class EpisodeSearch:
             f for f in outcome.findings if not f.is_accepted(self._options.accepted_repeats)
         ]
 
-    def _announce(self, episode: Episode) -> None:
-        for finding in self._accusations(episode):
+    def _announce_new_findings(self, episode: Episode) -> None:
+        for finding in self._failing_findings(episode):
             if (finding.anomaly, finding.cause) not in self._announced:
                 self._announced.add((finding.anomaly, finding.cause))
                 text = f"{finding.title}; for its story, add --episode {episode.name}"
                 self._progress.announce(self._options.password_mask()(text))
 
-    async def _run_again(
+    async def _retry_failed_episode(
         self, episode: Episode, error: CheckImpossible, *, was_alone: bool
     ) -> bool:
         """Repeat an episode that failed; return False if the check ends here.
@@ -153,27 +156,29 @@ class EpisodeSearch:
         must_survive = self._choice.must_survive(episode)
         if must_survive and not was_alone:
             try:
-                await self._run([episode])
+                await self._run_episodes([episode])
                 return True
             except CheckImpossible as again:
                 error = again
-        why = f"the run with {episode.words} (episode {episode.name}) has no verdict: {error}"
+        why = f"the run with {episode.description} (episode {episode.name}) has no verdict: {error}"
         # A program that passes the named episodes keeps its verdict, with this gap in it.
         is_fatal = must_survive and not (episode.is_generated and self._options.episode is None)
-        if is_fatal and not any(map(self._accusations, self.outcomes)):
+        if is_fatal and not any(map(self._failing_findings, self.outcomes)):
             raise CheckImpossible(why, error.output) from error
         self._remarks.append(why)
         self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
         return not is_fatal
 
-    async def _confirm(self) -> None:
+    async def _rerun_unsure_episodes(self) -> None:
         """Repeat, alone and with longer waits, an episode whose program may only have been slow.
 
         Raises:
             CheckImpossible: the repeated run fails.
         """
-        confirmed = {f.cause for episode in self.outcomes for f in self._accusations(episode)}
-        for episode, outcome in self._in_order():
+        confirmed = {
+            f.cause for episode in self.outcomes for f in self._failing_findings(episode)
+        }
+        for episode, outcome in self._sorted_outcomes():
             causes = {finding.cause for finding in outcome.findings if not finding.is_repeat}
             if (
                 not outcome.is_unsure
@@ -181,17 +186,17 @@ class EpisodeSearch:
                 or not self._choice.must_survive(episode)
             ):
                 continue
-            await self._run([episode], TIMEOUT_FACTOR)
+            await self._run_episodes([episode], TIMEOUT_FACTOR)
             confirmed |= {finding.cause for finding in self.outcomes[episode].findings}
             if causes - confirmed:
                 self._remarks.append(
-                    f"after {episode.words} (episode {episode.name}), the program fell silent once "
+                    f"after {episode.description} (episode {episode.name}), the program fell silent once "
                     "with results missing; it did not when the episode was repeated alone"
                 )
 
     # --- for the verdict -------------------------------------------------------------------------
 
-    def _in_order(self) -> list[tuple[Episode, _Outcome]]:
+    def _sorted_outcomes(self) -> list[tuple[Episode, _Outcome]]:
         items = self.outcomes.items()
         return sorted(
             items, key=lambda item: (item[0].is_generated, item[0].seed, item[0].name)
@@ -200,9 +205,9 @@ class EpisodeSearch:
     def judged_runs(self) -> Iterator[JudgedRun]:
         """Yield the episodes that have ended, with the findings that count."""
         error_free = (
-            e for e, outcome in self._in_order() if not outcome.report.has_failed_write
+            e for e, outcome in self._sorted_outcomes() if not outcome.report.has_failed_write
         )
-        findings = (f for episode in error_free for f in self._accusations(episode))
+        findings = (f for episode in error_free for f in self._failing_findings(episode))
         early = next((finding for finding in findings if finding.cause in EARLY_COMMITS), None)
 
         def with_simplest_cause(finding: Finding) -> Finding:
@@ -211,7 +216,7 @@ class EpisodeSearch:
                 return replace(finding, cause=early.cause, cures=early.cures)
             return finding
 
-        for episode, outcome in self._in_order():
+        for episode, outcome in self._sorted_outcomes():
             counted = outcome.findings if self._choice.must_survive(episode) else []
             seed = None if episode.is_generated else episode.seed
             yield JudgedRun(
@@ -221,19 +226,19 @@ class EpisodeSearch:
     def remarks(self) -> Iterator[str]:
         """Yield what a reader should know about the episodes, besides their findings."""
         yield from self._remarks
-        for episode, (report, findings, _) in self._in_order():
-            harms = merged_findings(finding for finding in findings if not finding.is_repeat)
+        for episode, (report, findings, _) in self._sorted_outcomes():
+            harms = merge_findings(finding for finding in findings if not finding.is_repeat)
             if harms and not self._choice.must_survive(episode):
                 cure = harms[0].cures[0]
                 if episode.fault == "bad-record":
                     cure = "catch the error, and write the record to a topic for dead letters"
                 yield (
-                    f"with {episode.words}: {findings_summary(harms, unit=None)}; {cure}. "
+                    f"with {episode.description}: {findings_summary(harms, unit=None)}; {cure}. "
                     f"To make this a finding, add --fault {episode.fault}"
                 )
             if report.has_suspicion and not harms:
                 yield (
-                    f"with {episode.words}, the program committed a record before it had a result; "
+                    f"with {episode.description}, the program committed a record before it had a result; "
                     "to see whether a kill then loses the record, allow the fault kill"
                 )
             if report.outage is not None and report.faults:

@@ -36,7 +36,7 @@ class Portions(NamedTuple):
         return self.before + self.backlog + 2 * self.during
 
 
-def shared_portions(partitions: int) -> Portions:
+def shared_run_portions(partitions: int) -> Portions:
     """Return the portions of an episode that shares its run with others."""
     return Portions(0, max(12, 2 * partitions), max(3, partitions))
 
@@ -49,7 +49,7 @@ class Stage:
 
     Attributes:
         report: what has taken place so far.
-        has_met: returns True once the first fault has taken place.
+        has_fired: returns True once the first fault has taken place.
         is_ended: True if the check has killed the program or sent it SIGTERM.
     """
 
@@ -61,17 +61,17 @@ class Stage:
         self.usage = self.baseline.usage
         self.draws = Seeds(episode.seed).generator("program")
         self.has_input = bool(run.feed.left or run.recorder.inputs)
-        self.portions = self._portions(waiting)
+        self.portions = self._plan_record_counts(waiting)
         self.rule = CommitRule(run)
         self.report = PlayedEpisode(episode.name, run.recorder.now())
-        self.has_met: Callable[[], bool] = lambda: bool(self.report.faults)
+        self.has_fired: Callable[[], bool] = lambda: bool(self.report.faults)
         self.is_ended = False
 
-    def _portions(self, waiting: int) -> Portions:
+    def _plan_record_counts(self, waiting: int) -> Portions:
         count = len(self.run.feed.left)
         partitions = len(self.usage.located)
         if self.run.plan.is_shared:
-            _, backlog, during = shared_portions(partitions)
+            _, backlog, during = shared_run_portions(partitions)
             before = 0 if self.run.recorder.inputs else during
             if self.run.plan.uses_all_input:
                 backlog = max(backlog, (count - before) // waiting - 3 * during)
@@ -108,56 +108,62 @@ class Stage:
         progress = run.progress
         if not self.has_input:
             # No offsets show the progress of such a program, so its silence must be long.
-            return progress.is_whole or progress.quiet_s > run.context.start_timeout_s / 4
+            return (
+                progress.has_all_results or progress.quiet_s > run.context.start_timeout_s / 4
+            )
         if run.feed.is_busy:
             return False
         if not progress.has_caught_up:
             return progress.quiet_s > TIMER_S + 2 * self.usage.step_s
-        is_finished = not progress.lacking() or progress.is_committed
+        is_finished = not progress.records_lacking_results() or progress.is_committed
         return progress.quiet_s > (
             WORK_S / 2 if is_finished else WORK_S + 2 * self.usage.step_s
         )
 
-    async def until_idle(self, condition: Callable[[], object] = lambda: False) -> bool:
+    async def wait_until_idle(self, condition: Callable[[], object] = lambda: False) -> bool:
         """Wait until a condition holds, and return True, or until the program is idle or ended."""
-        await self.run.until(
+        await self.run.wait_until(
             lambda: condition() or self.is_ended or self.run.is_idle or self.is_idle()
         )
         return bool(condition())
 
-    async def until(self, condition: Callable[[], object], seconds: float) -> bool:
+    async def wait_until(self, condition: Callable[[], object], seconds: float) -> bool:
         """Wait until a condition holds, and return True, or until the check ends the program."""
-        await self.run.until(lambda: condition() or self.is_ended, seconds)
+        await self.run.wait_until(lambda: condition() or self.is_ended, seconds)
         return bool(condition())
 
     async def sleep(self, seconds: float) -> None:
         """Give the program some time, unless the check ends it."""
-        await self.until(lambda: False, seconds)
+        await self.wait_until(lambda: False, seconds)
 
-    async def until_commit_is_due(self, lead_s: float) -> None:
+    async def wait_until_commit_is_due(self, lead_s: float) -> None:
         """If a timer commits, learn its phase from one commit, and return shortly before the next."""
         run = self.run
         interval_s = self.usage.commit_s
         if interval_s is None:
             return
-        await run.until(lambda: run.progress.is_committed, 2 * interval_s)
+        await run.wait_until(lambda: run.progress.is_committed, 2 * interval_s)
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         if commits:
             await run.sleep((commits[-1] - lead_s - run.recorder.now()) % interval_s)
 
-    async def write_until(self, has_met: Callable[[], object], *, waits_s: float = 0.0) -> bool:
+    async def write_until(
+        self, has_fired: Callable[[], object], *, waits_s: float = 0.0
+    ) -> bool:
         """Write the backlog; return True if the fault has met it.
 
         Args:
             waits_s: the time for which the step may come after the program's work.
         """
         await self.run.feed.write(self.portions.backlog)
-        return await self.until_idle(has_met) or await self.until(has_met, waits_s + WORK_S)
+        return await self.wait_until_idle(has_fired) or await self.wait_until(
+            has_fired, waits_s + WORK_S
+        )
 
     async def write_until_step(self, kind: StepKind) -> bool:
         """Write the backlog; return True after the next step of a kind."""
-        with self.run.recorder.at_step(kind, lambda: None) as has_met:
-            return await self.write_until(has_met)
+        with self.run.recorder.trigger_at_step(kind, lambda: None) as has_fired:
+            return await self.write_until(has_fired)
 
     def draw_nth_write(self) -> int:
         """Draw the write at which the fault of a seed comes, counted from 1."""

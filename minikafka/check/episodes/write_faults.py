@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack
 from itertools import chain, repeat
 
-from minikafka.check.episodes.kafka_events import move_input_leaders, refusing_commit
+from minikafka.check.episodes.kafka_events import commit_refusal_fault, move_input_leaders
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
 from minikafka.check.process.program_supervisor import GRACE_S
 from minikafka.check.process.sinks import Action, WriteGate, fault_rule
@@ -42,11 +42,11 @@ async def disturb_writes(stage: Stage) -> None:
     count = 0
     errors = stage.run.errors
     if not stage.episode.is_generated or stage.episode.fate == "outage":
-        count = await _disturb_detour(stage)
+        count = await _disturb_retry_topic_record(stage)
     if stage.episode.name == "kill-before-result":
         # A program that times out quickly would exit before its timer commits the held record.
-        await stage.until_commit_is_due(2 * WORK_S)
-    count = max(count, await _WriteFault(stage, stage.portions.backlog).cause())
+        await stage.wait_until_commit_is_due(2 * WORK_S)
+    count = max(count, await _WriteFault(stage, stage.portions.backlog).inject())
     is_failing = (
         stage.episode.fate in ("error", "cut", "outage") or stage.episode.event == "error"
     )
@@ -54,7 +54,7 @@ async def disturb_writes(stage: Stage) -> None:
     stage.report.faults[:0] = stage.episode.faults[:count]
 
 
-async def _disturb_detour(stage: Stage) -> int:
+async def _disturb_retry_topic_record(stage: Stage) -> int:
     """Let a record that goes through a retry topic meet the fault alone, if there is one.
 
     Otherwise the write that the fault meets never comes from the consumer of that topic.
@@ -66,7 +66,7 @@ async def _disturb_detour(stage: Stage) -> int:
     if detour is None:
         return 0
     await run.feed.write(names.index(detour))
-    await stage.until_idle()
+    await stage.wait_until_idle()
     with ExitStack() as rules:
         if stage.usage.commit_s is not None:
             # Let the timer commit the input first. Otherwise a restart would repair any loss.
@@ -75,13 +75,16 @@ async def _disturb_detour(stage: Stage) -> int:
             )
             late = {"delay": stage.usage.commit_s, "after": True, "times": 1}
             rules.enter_context(fault_rule(run.cluster, "Produce", topic=topic, **late))
-        count = await _WriteFault(stage, 1).cause()
-    await run.until_located()
+        count = await _WriteFault(stage, 1).inject()
+    await run.wait_until_fetching()
     stage.is_ended = False
-    stage.has_met = lambda: False
-    await stage.until_idle()
+    stage.has_fired = lambda: False
+    await stage.wait_until_idle()
     # A crash at the next fault would repair the loss of a record whose commit is still due.
-    await stage.until(lambda: not run.progress.forwarded(), 2 * (stage.usage.commit_s or 0))
+    await stage.wait_until(
+        lambda: not run.progress.uncommitted_forwarded_records(),
+        2 * (stage.usage.commit_s or 0),
+    )
     stage.rule.excuse_earlier_records()
     return count
 
@@ -91,10 +94,10 @@ async def join_second_instance(stage: Stage) -> bool:
     run = stage.run
     members = len(run.view.members)
     await _start_second_instance(stage)
-    stage.has_met = lambda: True
+    stage.has_fired = lambda: True
 
-    def is_over() -> bool:
-        return len(run.view.members) > members or run.supervisor.instances < 2
+    def has_joined_or_exited() -> bool:
+        return len(run.view.members) > members or run.supervisor.instance_count < 2
 
     notices = run.view.rebalance_notices
     gate = WriteGate(repeat("hold"), run.recorder)
@@ -102,16 +105,18 @@ async def join_second_instance(stage: Stage) -> bool:
         # A lock would also stop the new instance, which may create its tables.
         sinks = list(stage.usage.writes_per_record)
         for name in sinks:
-            holds.enter_context(run.sink(name).apply(gate))
+            holds.enter_context(run.sink(name).apply_gate(gate))
         for _ in range(stage.portions.backlog):
             await run.feed.write(1)
             # The records span the heartbeat from which the old member learns of the rebalance.
-            if not (is_over() or run.view.rebalance_notices > notices or stage.is_ended):
+            if not (
+                has_joined_or_exited() or run.view.rebalance_notices > notices or stage.is_ended
+            ):
                 await run.sleep(0.7 * TIMER_S / stage.portions.backlog)
-        await stage.until(is_over, WORK_S)
-        await _release(stage, gate)
-    await stage.until(is_over, run.context.start_timeout_s)
-    await stage.until_idle()
+        await stage.wait_until(has_joined_or_exited, WORK_S)
+        await _release_held_writes(stage, gate)
+    await stage.wait_until(has_joined_or_exited, run.context.start_timeout_s)
+    await stage.wait_until_idle()
     return len(run.view.members) > members
 
 
@@ -120,17 +125,17 @@ async def _start_second_instance(stage: Stage) -> None:
     run = stage.run
     with fault_rule(run.cluster, "FindCoordinator", delay=0.001) as joins:
         await run.supervisor.start()
-        await run.until(
-            lambda: joins() or run.supervisor.instances < 2, run.context.start_timeout_s
+        await run.wait_until(
+            lambda: joins() or run.supervisor.instance_count < 2, run.context.start_timeout_s
         )
     run.recorder.add("rebalanced", text="a second instance joins the group")
 
 
-async def _release(stage: Stage, gate: WriteGate) -> None:
+async def _release_held_writes(stage: Stage, gate: WriteGate) -> None:
     """Let the held writes go on, or discard them if their program was killed."""
     supervisor = stage.run.supervisor
     if stage.is_ended and stage.run.recorder.has_ended and supervisor.is_ending:
-        await supervisor.until_ended()
+        await supervisor.wait_until_exited()
     gate.open(discard=stage.run.recorder.ends > gate.ends_before)
     stage.run.view.note_activity()
 
@@ -154,12 +159,12 @@ class _WriteFault:
         self._exits = len(stage.run.supervisor.exits)
         self._members = len(stage.run.view.members)
         self._rows: list[str] = []
-        self._gate = WriteGate(self._actions(), stage.run.recorder, self._read_results)
+        self._gate = WriteGate(self._write_actions(), stage.run.recorder, self._read_results)
         self._gate.skip = self._writes_to_skip()
         self._gate.counts_round_trips = not stage.episode.is_generated
-        self._gate.announcement = self._announcement()
+        self._gate.announcement = self._describe_fault_start()
 
-    def _actions(self) -> Iterable[Action]:
+    def _write_actions(self) -> Iterable[Action]:
         """Return what happens to the write that the fault meets, and to the writes after it."""
         fate = self._episode.fate
         event = self._episode.event
@@ -176,7 +181,7 @@ class _WriteFault:
             return chain([_ACTIONS[fate]], repeat(waiting))
         return (_ACTIONS[fate],)
 
-    def _announcement(self) -> str:
+    def _describe_fault_start(self) -> str:
         one = {"topic": "the writes to one broker", "sqlite": "each write in turn"}
         texts = {
             "hold": "began to hold all writes",
@@ -205,34 +210,38 @@ class _WriteFault:
         """Return the results. Dead letters and forwarded records show nothing about the sink."""
         results = self._run.results
         await results.read()
-        return sorted(result.text for result in self._stage.baseline.relevant(results.results))
+        return sorted(
+            result.text for result in self._stage.baseline.relevant_results(results.results)
+        )
 
-    async def cause(self) -> int:
+    async def inject(self) -> int:
         """Write the backlog, and return how many of the episode's faults took place."""
         stage = self._stage
         gate = self._gate
         event = self._episode.event
-        stage.has_met = gate.has_met
+        stage.has_fired = gate.has_fired
         if event == "rebalance" and not stage.usage.has_classic_group:
             await _start_second_instance(stage)
         with ExitStack() as rules:
             has_refused: Callable[[], bool] = bool
             if event == "refuse-commit":
-                has_refused = rules.enter_context(refusing_commit(stage, gate.has_met))
-            with self._sink.apply(gate):
-                is_met = await (
-                    self._meet_lock() if self._kind == "sqlite" else self._meet_write()
+                has_refused = rules.enter_context(commit_refusal_fault(stage, gate.has_fired))
+            with self._sink.apply_gate(gate):
+                did_fire = await (
+                    self._feed_under_sqlite_lock()
+                    if self._kind == "sqlite"
+                    else self._feed_until_fault_fires()
                 )
-                if not is_met and (event != "stop" or self._episode.is_generated):
-                    await _release(stage, gate)
+                if not did_fire and (event != "stop" or self._episode.is_generated):
+                    await _release_held_writes(stage, gate)
                     return 0
-                has_followed = await self._cause_event()
+                has_followed = await self._trigger_second_event()
                 is_effective = await self._is_blocked()
-                await _release(stage, gate)
+                await _release_held_writes(stage, gate)
             if event == "refuse-commit":
-                has_followed = await stage.until_idle(has_refused) or await stage.until(
-                    has_refused, stage.usage.commit_s or 0
-                )
+                has_followed = await stage.wait_until_idle(
+                    has_refused
+                ) or await stage.wait_until(has_refused, stage.usage.commit_s or 0)
         if self._episode.fate == "outage":
             self._run.recorder.add("event", text=f"{self._sink.name} accepted writes again")
         if event != "stop" and (not is_effective or stage.report.not_covered):
@@ -241,20 +250,20 @@ class _WriteFault:
             return int(has_followed)  # its fate only prepares for the event
         return 2 if has_followed else 1
 
-    async def _meet_write(self) -> bool:
+    async def _feed_until_fault_fires(self) -> bool:
         stage = self._stage
         gate = self._gate
         await self._run.feed.write(self._count)
-        if await stage.until_idle(gate.has_met):
+        if await stage.wait_until_idle(gate.has_fired):
             return True
         if gate.skip and self._episode.is_generated and not stage.is_ended:
             # The program has combined the backlog into fewer writes than expected.
             gate.skip = 0
             await self._run.feed.write(min(stage.portions.during, stage.spare_count))
-            await stage.until_idle(gate.has_met)
-        return await stage.until(gate.has_met, (stage.usage.commit_s or 0) + WORK_S)
+            await stage.wait_until_idle(gate.has_fired)
+        return await stage.wait_until(gate.has_fired, (stage.usage.commit_s or 0) + WORK_S)
 
-    async def _cause_event(self) -> bool:
+    async def _trigger_second_event(self) -> bool:
         """Keep the fate in force for its time; return True if the second event took place."""
         stage = self._stage
         episode = self._episode
@@ -265,57 +274,66 @@ class _WriteFault:
         if stage.is_ended and episode.event:
             return False
         if episode.event == "stop":
-            return await self._terminate()
+            return await self._terminate_program()
         if episode.event == "rebalance":
-            return await self._rebalance()
+            return await self._trigger_rebalance()
         if episode.event == "leader-change":
             return await move_input_leaders(stage)
         if episode.fate == "outage":
             await self._outlast_retries()
         else:
-            await stage.until_idle(lambda: episode.event == "error" and self._gate.count > 1)
+            await stage.wait_until_idle(
+                lambda: episode.event == "error" and self._gate.count > 1
+            )
         if episode.event == "error" and episode.fate != "slow":
-            await stage.until(  # the program may back off before its next write
-                lambda: self._gate.count > 1 or not self._run.progress.lacking(), HOLD_S
+            await stage.wait_until(  # the program may back off before its next write
+                lambda: (
+                    self._gate.count > 1 or not self._run.progress.records_lacking_results()
+                ),
+                HOLD_S,
             )
         return episode.event == "error" and self._gate.count > 1
 
-    async def _terminate(self) -> bool:
+    async def _terminate_program(self) -> bool:
         """Let the writes wait until the program exits, or for as long as it usually has to exit."""
         run = self._run
         if run.supervisor.is_ending or len(run.supervisor.exits) > self._exits:
             return False
         # One long wait is enough, so other episodes let a patient program finish sooner.
         delay_s = HOLD_S if self._episode.turn or self._episode.is_generated else GRACE_S
-        run.allow(delay_s)
+        run.extend_deadline(delay_s)
         self._stage.terminate(delay_s)
-        await run.supervisor.until_ended(delay_s)
+        await run.supervisor.wait_until_exited(delay_s)
         return True
 
-    async def _rebalance(self) -> bool:
+    async def _trigger_rebalance(self) -> bool:
         """Make the group rebalance, and keep the writes waiting while the program reacts."""
         run = self._run
         stage = self._stage
         if not stage.usage.has_classic_group:
             await stage.sleep(HOLD_S)
-            await _release(stage, self._gate)
-            return await stage.until(lambda: len(run.view.members) > self._members, TIMER_S)
+            await _release_held_writes(stage, self._gate)
+            return await stage.wait_until(
+                lambda: len(run.view.members) > self._members, TIMER_S
+            )
 
-        def announce() -> bool:
+        def record_rebalance() -> bool:
             run.recorder.add("rebalanced", text="the group began a rebalance")
             return True
 
         joins = run.view.joins
         # This is all that a member sees if another one joins and leaves at once.
-        notice = {"error": "REBALANCE_IN_PROGRESS", "times": 1, "when": announce}
-        with fault_rule(run.cluster, "Heartbeat", **notice) as has_met:
-            if await stage.until(has_met, 0.7 * TIMER_S):
+        notice = {"error": "REBALANCE_IN_PROGRESS", "times": 1, "when": record_rebalance}
+        with fault_rule(run.cluster, "Heartbeat", **notice) as has_fired:
+            if await stage.wait_until(has_fired, 0.7 * TIMER_S):
                 await stage.sleep(WORK_S)
-            await _release(stage, self._gate)
-            await stage.until(has_met, WORK_S)  # kafkajs sends heartbeats between records
-        if has_met():
-            await stage.until(lambda: run.view.joins > joins, TIMER_S)
-        return has_met()
+            await _release_held_writes(stage, self._gate)
+            await stage.wait_until(
+                has_fired, WORK_S
+            )  # kafkajs sends heartbeats between records
+        if has_fired():
+            await stage.wait_until(lambda: run.view.joins > joins, TIMER_S)
+        return has_fired()
 
     async def _hold_for_commit(self) -> None:
         """Give the program the time to commit a record whose write is held."""
@@ -328,9 +346,11 @@ class _WriteFault:
         if is_slow:
             timer_s *= 2  # the first commit may stop at the slow record, and the next pass it
         if is_slow and isinstance(self._sink, SqliteSink):
-            await self._pass_singly(self._sink, max(WORK_S / 2, timer_s / self._count))
+            await self._allow_one_transaction_at_a_time(
+                self._sink, max(WORK_S / 2, timer_s / self._count)
+            )
         else:
-            await self._until_given_up(HOLD_S + timer_s + usage.step_s)
+            await self._wait_until_program_gives_up(HOLD_S + timer_s + usage.step_s)
 
     async def _outlast_retries(self) -> None:
         """Keep the sink down until the program gives up a write, or for the time of an outage."""
@@ -339,10 +359,10 @@ class _WriteFault:
         is_sqlite = self._kind == "sqlite"
         outage_s = OUTAGE_S + stage.usage.step_s
         if is_sqlite and run.context.options.asks_for("store-down"):
-            outage_s = max(outage_s, run.progress.unfinished_s)
+            outage_s = max(outage_s, run.progress.unfinished_work_wait_s)
         began_s = self._gate.met_s
         errors = run.errors
-        has_given_up = await self._until_given_up(outage_s)
+        has_given_up = await self._wait_until_program_gives_up(outage_s)
         stage.report.outage = self._sink.name, run.recorder.now() - began_s, has_given_up
         if has_given_up and stage.baseline.shows_early_commits:
             await stage.sleep(WORK_S)  # the rule's kill must come before the sink is back
@@ -352,11 +372,11 @@ class _WriteFault:
                 "shorten its busy timeout, or add --fault store-down for a longer lock"
             )
 
-    async def _until_given_up(self, seconds: float) -> bool:
+    async def _wait_until_program_gives_up(self, seconds: float) -> bool:
         """Return True once the program has ended, or has committed a record without its result."""
         run = self._run
         rule = self._stage.rule
-        run.allow(seconds)
+        run.extend_deadline(seconds)
         end_s = run.clock.now() + seconds
         # Without ids, the records before the position cannot be told from the blocked ones.
         can_tell = self._stage.baseline.compare == "ids" or self._episode.position == "first"
@@ -364,8 +384,9 @@ class _WriteFault:
         def has_ended() -> bool:
             return self._stage.is_ended or len(run.supervisor.exits) > self._exits
 
-        while await run.until(
-            lambda: has_ended() or (can_tell and rule.suspects()), end_s - run.clock.now()
+        while await run.wait_until(
+            lambda: has_ended() or (can_tell and rule.committed_without_result()),
+            end_s - run.clock.now(),
         ):
             if has_ended() or await rule.is_broken():
                 return True
@@ -373,11 +394,11 @@ class _WriteFault:
 
     # --- SQLite, whose lock shows no write ---------------------------------------------------------
 
-    async def _meet_lock(self) -> bool:
+    async def _feed_under_sqlite_lock(self) -> bool:
         """Return True if the program got a record under the lock, which must cause a write."""
         run = self._run
         assert isinstance(self._sink, SqliteSink)
-        if not await run.until(self._sink.try_lock, OUTAGE_S):
+        if not await run.wait_until(self._sink.try_lock, OUTAGE_S):
             return False
         self._gate.next_action()
         if self._episode.fate == "outage":
@@ -385,7 +406,7 @@ class _WriteFault:
         self._rows = await self._read_results()
         began_s = run.recorder.now()
         await run.feed.write(self._count)
-        await self._stage.until_idle(lambda: run.results.delivered_s > began_s)
+        await self._stage.wait_until_idle(lambda: run.results.delivered_s > began_s)
         await self._stage.sleep(WORK_S)
         is_delivered = run.results.delivered_s > began_s or not self._stage.has_input
         return is_delivered and await self._is_blocked()
@@ -399,17 +420,20 @@ class _WriteFault:
             return False
         return True
 
-    async def _pass_singly(self, sink: SqliteSink, gap_s: float) -> None:
+    async def _allow_one_transaction_at_a_time(self, sink: SqliteSink, gap_s: float) -> None:
         """Let one transaction pass at a time, until a kill could lose a record.
 
         SQLite cannot hold one thread, but gives its lock to the waiting threads in any order. A
         transaction that stores no result may have marked a record as done.
         """
         for _ in range(self._count):
-            if await self._until_given_up(gap_s) or self._run.progress.is_whole:
+            if (
+                await self._wait_until_program_gives_up(gap_s)
+                or self._run.progress.has_all_results
+            ):
                 return
             before = self._rows
-            has_passed = sink.let_one_pass()
+            has_passed = sink.allow_one_transaction()
             self._rows = await self._read_results()
             if has_passed and before == self._rows:
                 return

@@ -34,7 +34,7 @@ async def write_aborted(
     """Write a record, abort its transaction, and return its offset."""
     coordinator = await cluster.coordinator(transactional_id=NAME)
     shape: Shape = {"transactional_id": NAME, "transaction_timeout": TIMEOUT_MS}
-    producer = await _ask(cluster, coordinator, ApiKey.INIT_PRODUCER_ID, shape)
+    producer = await _call_with_retries(cluster, coordinator, ApiKey.INIT_PRODUCER_ID, shape)
     identity = {
         "producer_id": producer.producer_id,
         "producer_epoch": producer.producer_epoch,
@@ -42,7 +42,7 @@ async def write_aborted(
     topics = [{"name": topic, "partitions": [partition]}]
     fields = {**identity, "transactional_id": NAME, "topics": topics}
     shape = {f"v3_and_below_{name}": value for name, value in fields.items()}
-    await _ask(cluster, coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, shape)
+    await _call_with_retries(cluster, coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, shape)
     batch = build_batch([record], base_sequence=0, transactional=True, **identity)
     part = ProduceTopic(topic, None, [ProducePartition(partition, memoryview(batch.view))])
     request = ProduceRequest(NAME, -1, TIMEOUT_MS, [part])
@@ -51,12 +51,14 @@ async def write_aborted(
     version = _VERSIONS[ApiKey.PRODUCE]
     stored = await cluster.client().call(leader, ApiKey.PRODUCE, version, request)
     end = {"transactional_id": NAME, "committed": False, **identity}
-    await _ask(cluster, coordinator, ApiKey.END_TXN, end)
+    await _call_with_retries(cluster, coordinator, ApiKey.END_TXN, end)
     offset: int = stored.topics[0].partitions[0].base_offset
     return offset
 
 
-async def _ask(cluster: AsyncCluster, broker: int, api: ApiKey, shape: Shape) -> Any:
+async def _call_with_retries(
+    cluster: AsyncCluster, broker: int, api: ApiKey, shape: Shape
+) -> Any:
     """Send a request until its response has no temporary error."""
 
     async def attempt() -> Any:

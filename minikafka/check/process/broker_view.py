@@ -18,7 +18,7 @@ from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.check_options import RELEASE
 from minikafka.check.process.program_feed import first_offset
-from minikafka.check.results import is_own_topic
+from minikafka.check.results import is_internal_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, image_of
@@ -33,7 +33,7 @@ from minikafka.core.wire.produce import ProducePartitionResult, ProduceRequest, 
 from minikafka.core.wire.shapes import optional
 from minikafka.core.wire.versions import ApiKey
 
-Place = tuple[str, int]
+PartitionKey = tuple[str, int]
 
 SESSION_S = 46.0
 """Longer than the session of a member with the consumer protocol, which the broker chooses."""
@@ -73,23 +73,23 @@ class BrokerView(RequestJournal):
         self._recorder = recorder
         self._broker = ""
         self._unanswered: dict[tuple[object, ...], list[int]] = {}
-        self._resumed: dict[Place, int] = {}
-        self._fetch_offsets: dict[Place, int] = {}
+        self._resumed: dict[PartitionKey, int] = {}
+        self._fetch_offsets: dict[PartitionKey, int] = {}
         # A consumer that has not found its topic may not look again for minutes. So the topic
         # stays missing, even if a producer of the program then creates it by writing to it.
         self._awaited: set[str] = set()
         self._watching: list[ActiveFault] = []
         self._has_plain_producer = False
         self._readers: Mapping[int, Callable[[Any, Any], None]] = {
-            ApiKey.FETCH: self._records_fetched,
-            ApiKey.LIST_OFFSETS: self._offsets_listed,
-            ApiKey.METADATA: self._topics_described,
-            ApiKey.CREATE_TOPICS: self._topics_created,
-            ApiKey.HEARTBEAT: self._heartbeat_answered,
-            ApiKey.JOIN_GROUP: self._joined,
-            ApiKey.CONSUMER_GROUP_HEARTBEAT: self._joined,
-            ApiKey.STREAMS_GROUP_HEARTBEAT: self._joined,
-            ApiKey.INIT_PRODUCER_ID: self._timeouts_set,
+            ApiKey.FETCH: self._on_fetch,
+            ApiKey.LIST_OFFSETS: self._on_list_offsets,
+            ApiKey.METADATA: self._on_metadata,
+            ApiKey.CREATE_TOPICS: self._on_create_topics,
+            ApiKey.HEARTBEAT: self._on_heartbeat,
+            ApiKey.JOIN_GROUP: self._on_group_join,
+            ApiKey.CONSUMER_GROUP_HEARTBEAT: self._on_group_join,
+            ApiKey.STREAMS_GROUP_HEARTBEAT: self._on_group_join,
+            ApiKey.INIT_PRODUCER_ID: self._note_client_timeouts,
         }
         self.connected_s: float | None = None
         self.active_s = 0.0
@@ -100,38 +100,46 @@ class BrokerView(RequestJournal):
         self.subscribed: dict[str, None] = {}
         self.fetched: dict[str, None] = {}
         self.described = False
-        self.group_offsets: dict[Place, int] = {}
+        self.group_offsets: dict[PartitionKey, int] = {}
         self.members: set[str] = set()
         self.joins = 0
         self.rebalance_notices = 0
         self.produced: Counter[str] = Counter()
-        self.located: set[Place] = set()
-        self.ever_located: set[Place] = set()
-        self.positions: dict[Place, int] = {}
+        self.located: set[PartitionKey] = set()
+        self.ever_located: set[PartitionKey] = set()
+        self.positions: dict[PartitionKey, int] = {}
         self.received: Counter[Position] = Counter()
 
-    def expect(self, cluster: AsyncCluster, places: Iterable[Place]) -> None:
+    def reset_for_new_process(
+        self, cluster: AsyncCluster, partitions: Iterable[PartitionKey]
+    ) -> None:
         """Prepare for a new process of the program, which is to fetch these partitions."""
         self._unanswered.clear()
         self._resumed.clear()
         self.subscribed = {}
         self.fetched = {}
-        self.located, self.positions, self.received = set(), {}, Counter()
+        self.located = set()
+        self.positions = {}
+        self.received = Counter()
         for fault in self._watching:
             fault.remove()
-        self._watching = [self._watch(cluster, place) for place in places]
+        self._watching = [
+            self._watch_first_fetch(cluster, partition) for partition in partitions
+        ]
 
-    def _watch(self, cluster: AsyncCluster, place: Place) -> ActiveFault:
+    def _watch_first_fetch(self, cluster: AsyncCluster, partition: PartitionKey) -> ActiveFault:
         """Note the first fetch of a partition when it arrives; its response may take seconds."""
 
-        def arrived() -> bool:
-            self.located.add(place)
-            self.ever_located.add(place)
+        def on_first_fetch() -> bool:
+            self.located.add(partition)
+            self.ever_located.add(partition)
             self.note_activity()
             fault.remove()
             return False
 
-        rule = FaultRule("Fetch", topic=place[0], partition=place[1], hold=True, when=arrived)
+        rule = FaultRule(
+            "Fetch", topic=partition[0], partition=partition[1], hold=True, when=on_first_fetch
+        )
         fault = cluster.faults.add(rule)
         return fault
 
@@ -168,34 +176,36 @@ class BrokerView(RequestJournal):
         if name not in usage.client and len(usage.client) < 1_000:
             usage.client += f"{name} "
         if api == ApiKey.PRODUCE:
-            self._records_produced(request, response, faults)
+            self._on_produce(request, response, faults)
         elif response is None:
             return
         elif api in OFFSET_APIS:
-            self._offsets_answered(api, request, response)
+            self._on_offsets_response(api, request, response)
         elif api in self._readers:
             self._readers[api](request, response)
 
     # --- groups and topics ---------------------------------------------------------------------
 
-    def _offsets_answered(self, api: int, request: Any, response: Any) -> None:
+    def _on_offsets_response(self, api: int, request: Any, response: Any) -> None:
         recorder = self._recorder
         if api in (ApiKey.OFFSET_COMMIT, ApiKey.TXN_OFFSET_COMMIT):
             for position in recorder.accepted_offsets(request, response):
                 self.group_offsets[position[:2]] = position.offset
         if api != ApiKey.OFFSET_FETCH:
-            recorder.offsets_answered(api, request, response)
+            recorder.add_offsets_response(api, request, response)
             return
-        found = {each[:2]: each.offset for each in recorder.fetched_offsets(response)}
-        self.group_offsets |= found
-        self.subscribed |= dict.fromkeys(topic for topic, _ in found)
+        committed = {
+            position[:2]: position.offset for position in recorder.fetched_offsets(response)
+        }
+        self.group_offsets |= committed
+        self.subscribed |= dict.fromkeys(topic for topic, _ in committed)
         # A program may ask again and again, to measure its lag.
-        if found.keys() - self._resumed.keys():
-            self._resumed |= found
-            recorder.offsets_answered(api, request, response)
+        if committed.keys() - self._resumed.keys():
+            self._resumed |= committed
+            recorder.add_offsets_response(api, request, response)
 
-    def _joined(self, request: Any, response: Any) -> None:
-        self._timeouts_set(request, response)
+    def _on_group_join(self, request: Any, response: Any) -> None:
+        self._note_client_timeouts(request, response)
         groups = self._recorder.usage.groups
         if request.group_id not in groups:
             groups.append(request.group_id)
@@ -215,85 +225,88 @@ class BrokerView(RequestJournal):
             self._resumed.clear()
             self.note_activity()
 
-    def _heartbeat_answered(self, _: Any, response: Any) -> None:
-        self.rebalance_notices += error_code(response) == ErrorCode.REBALANCE_IN_PROGRESS
+    def _on_heartbeat(self, _: Any, response: Any) -> None:
+        if error_code(response) == ErrorCode.REBALANCE_IN_PROGRESS:
+            self.rebalance_notices += 1
 
-    def _timeouts_set(self, request: Any, _: Any) -> None:
+    def _note_client_timeouts(self, request: Any, _: Any) -> None:
         name = "session_timeout" if hasattr(request, "group_id") else "transaction_timeout"
         timeout = optional(request, name, None)
         if timeout is not None and (name == "session_timeout" or request.transactional_id):
             self.timeout_s = max(self.timeout_s, timeout.total_seconds() + 1)
 
-    def _offsets_listed(self, _: Any, response: Any) -> None:
+    def _on_list_offsets(self, _: Any, response: Any) -> None:
         self.fetched |= dict.fromkeys(topic.name for topic in response.topics)
 
-    def _topics_described(self, request: Any, response: Any) -> None:
+    def _on_metadata(self, request: Any, response: Any) -> None:
         self.described |= bool(request.topics)
         for topic in response.topics:
             if error_code(topic) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION and topic.name:
-                if not is_own_topic(topic.name):
+                if not is_internal_topic(topic.name):
                     self.missing.setdefault(topic.name, self._recorder.now())
                     if not optional(request, "allow_auto_topic_creation", True):
                         self._awaited.add(topic.name)
             elif topic.name not in self._awaited:
                 self.missing.pop(topic.name, None)
 
-    def _topics_created(self, request: Any, response: Any) -> None:
+    def _on_create_topics(self, request: Any, response: Any) -> None:
         for topic, answer in zip(request.topics, response.topics, strict=False):
             if error_code(answer) == ErrorCode.NONE:
                 self.missing.pop(topic.name, None)
-                replicas = next((len(each.broker_ids) for each in topic.assignments), None)
+                replicas = next(
+                    (len(assignment.broker_ids) for assignment in topic.assignments), None
+                )
                 count = str(replicas or topic.replication_factor)
                 self._recorder.usage.created[topic.name] = {"replication.factor": count}
 
     # --- records -------------------------------------------------------------------------------
 
-    def _records_fetched(self, request: FetchRequest, response: FetchResponse) -> None:
+    def _on_fetch(self, request: FetchRequest, response: FetchResponse) -> None:
         recorder = self._recorder
         usage = recorder.usage
         if request.min_bytes > 1 and request.max_wait_ms > SLOW_FETCH_MS:
             usage.fetch_wait_s = max(usage.fetch_wait_s, request.max_wait_ms / 1000)
         offsets = {
-            (recorder.topic_of(topic), each.index): each.fetch_offset
+            (recorder.topic_of(topic), partition.index): partition.fetch_offset
             for topic in request.topics
-            for each in topic.partitions
+            for partition in topic.partitions
         }
         self._fetch_offsets |= offsets  # a fetch session repeats only the offsets that change
-        for place, offset in offsets.items():
-            self.fetched[place[0]] = None
-            recorder.fetched_from(place[0])
-            if recorder.is_input(place[0]):
-                usual = 0, first_offset(place[1]), self._resumed.get(place)
-                if place not in self.positions and offset not in usual:
-                    recorder.add("began", position=Position(*place, offset))
-                self.positions[place] = offset
+        for topic_partition, offset in offsets.items():
+            self.fetched[topic_partition[0]] = None
+            recorder.note_fetched_topic(topic_partition[0])
+            if recorder.is_input(topic_partition[0]):
+                usual = 0, first_offset(topic_partition[1]), self._resumed.get(topic_partition)
+                if topic_partition not in self.positions and offset not in usual:
+                    recorder.add("began", position=Position(*topic_partition, offset))
+                self.positions[topic_partition] = offset
         for topic in response.topics:
             name = recorder.topic_of(topic)
             for partition in topic.partitions:
-                views = [memoryview(each.view) for each in partition.batches]
-                place = name, partition.index
-                for batch in (each for view in views for each in split_batches(view)):
+                views = [memoryview(chunk.view) for chunk in partition.batches]
+                topic_partition = name, partition.index
+                for batch in (part for view in views for part in split_batches(view)):
                     # The broker sends whole batches, and the client skips the earlier records.
-                    first = max(batch.base_offset, self._fetch_offsets.get(place, 0))
-                    self._delivered(place, first, batch.last_offset)
+                    first = max(batch.base_offset, self._fetch_offsets.get(topic_partition, 0))
+                    self._record_delivery(topic_partition, first, batch.last_offset)
 
-    def _delivered(self, place: Place, first: int, last: int) -> None:
+    def _record_delivery(self, partition: PartitionKey, first: int, last: int) -> None:
         recorder = self._recorder
-        if not recorder.is_input(place[0]):
-            if place[0] not in recorder.usage.read:
-                recorder.usage.read.append(place[0])
+        if not recorder.is_input(partition[0]):
+            if partition[0] not in recorder.usage.read:
+                recorder.usage.read.append(partition[0])
             self.note_activity()
             return
-        self.positions[place] = last + 1
+        self.positions[partition] = last + 1
         for offset in range(first, last + 1):
-            position = Position(*place, offset)
+            position = Position(*partition, offset)
             self.received[position] += 1
             if self.received[position] <= DELIVERIES_MAX:
                 recorder.add("received", position=position, text=self._broker)
             elif self.awaits_retries:
                 self.note_activity()
 
-    def _records_produced(
+    def _on_produce(
         self,
         request: ProduceRequest,
         response: ProduceResponse | None,
@@ -302,32 +315,32 @@ class BrokerView(RequestJournal):
         recorder = self._recorder
         usage = recorder.usage
         answers = {
-            (recorder.topic_of(topic), each.index): each
+            (recorder.topic_of(topic), partition.index): partition
             for topic in (response.topics if response is not None else ())
-            for each in topic.partitions
+            for partition in topic.partitions
         }
         for topic in request.topics:
             name = recorder.topic_of(topic)
             self.produced[name] += 1
             if recorder.is_input(name):
                 continue
-            recorder.wrote_to(name)
+            recorder.note_written_topic(name)
             usage.awaits_acks &= request.acks != 0
             usage.waits_for_replicas &= request.acks == -1
-            if is_own_topic(name):
+            if is_internal_topic(name):
                 self.note_activity()
             for partition in topic.partitions:
                 batches = whole_batches(partition.records)
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
                 usage.idempotent = not self._has_plain_producer
                 records = [record for batch in batches for record in decode_records(batch)]
-                self._results_sent(name, records, answers.get((name, partition.index)))
+                self._record_sent_results(name, records, answers.get((name, partition.index)))
             if any(fault.rule.drop and fault.rule.after for fault in faults):
                 recorder.add(
                     "fault", text=f"the response of a produce request to {name} was lost"
                 )
 
-    def _results_sent(
+    def _record_sent_results(
         self,
         topic: str,
         records: Sequence[DecodedRecord],
@@ -343,7 +356,9 @@ class BrokerView(RequestJournal):
         for record in records:
             waiting = self._unanswered.get((topic, record.key, record.value))
             is_new |= not waiting
-            numbers.append(waiting.pop(0) if waiting else recorder.send(topic, record))
+            numbers.append(
+                waiting.pop(0) if waiting else recorder.add_sent_result(topic, record)
+            )
         code = None if answer is None else ErrorCode(answer.error_code)
         is_open = code is None or (code != ErrorCode.NONE and KafkaError(code).retriable)
         for index, (number, record) in enumerate(zip(numbers, records, strict=True)):
@@ -362,7 +377,7 @@ class BrokerView(RequestJournal):
             )
 
 
-def watch(
+def start_recording_requests(
     cluster: AsyncCluster, topics: Collection[str] = ()
 ) -> tuple[StepRecorder, BrokerView]:
     """Begin to record each request that comes over a socket of the cluster.

@@ -21,7 +21,7 @@ Clients poll every 100 to 200 ms; their timers commit every second or less often
 """
 
 
-async def feed_calmly(run: ProgramRun) -> None:
+async def feed_without_faults(run: ProgramRun) -> None:
     """Write the input in the way that the plan names, and then any further records."""
     further = run.plan.further
     count = len(run.feed.left) - further
@@ -29,34 +29,36 @@ async def feed_calmly(run: ProgramRun) -> None:
         probes = (
             PROBES if count > 2 * PROBES and run.view.located and run.view.subscribed else 0
         )
-        await trickle(run, count - probes, FEED_S)
+        await feed_gradually(run, count - probes, FEED_S)
         if probes:
-            run.recorder.usage.commit_s = await _commit_interval_s(run)
+            run.recorder.usage.commit_s = await _measure_commit_interval_s(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
-        await _feed_singly(run)
+        await _feed_one_at_a_time(run)
     await run.feed.write(len(run.feed.left) - further)
     if further:
-        await _feed_further(run, count)
+        await _feed_extra_records(run, count)
 
 
-async def _feed_further(run: ProgramRun, portion: int) -> None:
+async def _feed_extra_records(run: ProgramRun, portion: int) -> None:
     """Write portions of further records, for as long as the program finishes them quickly."""
     baseline = run.plan.baseline
     assert baseline is not None
     end_s = run.clock.now() + LONG_S
 
-    def unfinished() -> set[str]:
-        return set(run.feed.latest) - baseline.names_in(baseline.relevant(run.results.results))
+    def unfinished_records() -> set[str]:
+        return set(run.feed.latest) - baseline.record_ids_in(
+            baseline.relevant_results(run.results.results)
+        )
 
     while True:
-        await run.until(lambda: not unfinished() or run.is_idle or run.is_over())
-        if not run.feed.left or run.clock.now() > end_s or len(unfinished()) == portion:
+        await run.wait_until(lambda: not unfinished_records() or run.is_idle or run.is_over())
+        if not run.feed.left or run.clock.now() > end_s or len(unfinished_records()) == portion:
             break
         await run.feed.write(portion)
     run.feed.end_input()
 
 
-async def trickle(run: ProgramRun, count: int, seconds: float) -> None:
+async def feed_gradually(run: ProgramRun, count: int, seconds: float) -> None:
     """Write records over some time."""
     steps = min(count, FEED_STEPS)
     for step in range(steps):
@@ -64,7 +66,7 @@ async def trickle(run: ProgramRun, count: int, seconds: float) -> None:
         await run.sleep(seconds / steps)
 
 
-async def _commit_interval_s(run: ProgramRun) -> float | None:
+async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
     """Return the interval of the timer that commits, or None if no timer shows.
 
     A single record is written directly after a commit. A timer then commits that record a whole
@@ -74,49 +76,56 @@ async def _commit_interval_s(run: ProgramRun) -> float | None:
     results = run.results
     clock = run.clock
 
-    def is_over() -> bool:
+    def should_stop_waiting() -> bool:
         return run.is_idle or run.has_given_up or progress.quiet_s > LONG_S
 
     async def next_commit_s() -> float | None:
-        await run.until(lambda: progress.is_committed or is_over())
+        await run.wait_until(lambda: progress.is_committed or should_stop_waiting())
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_committed else None
 
-    def is_unrelated(commit_s: float) -> bool:
+    def is_unrelated_to_work(commit_s: float) -> bool:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
-        return is_far(clock.at(commit_s), ((clock.at(a), clock.at(b)) for a, b in work))
+        return is_commit_far_from_work(
+            clock.from_real_time(commit_s),
+            ((clock.from_real_time(a), clock.from_real_time(b)) for a, b in work),
+        )
 
     interval_s = None
     previous_s = await next_commit_s()
     for _ in range(PROBES):
         if previous_s is None:
             break
-        await run.until(lambda: not progress.lacking() or progress.quiet_s > results.step_s)
+        await run.wait_until(
+            lambda: not progress.records_lacking_results() or progress.quiet_s > results.step_s
+        )
         is_in_phase = run.recorder.now() - previous_s < UNRELATED_S
         version = results.version
         await run.feed.write(1)
-        while results.version == version and not (progress.is_committed or is_over()):
+        while results.version == version and not (
+            progress.is_committed or should_stop_waiting()
+        ):
             # Without the usual pause, so that the time of the result is exact.
             await results.read()
             await run.sleep(0.02)
         if (commit_s := await next_commit_s()) is None:
             break
-        if is_unrelated(commit_s) and results.version == version:
-            await run.until(lambda: False, UNRELATED_S)  # the result may follow directly
+        if is_unrelated_to_work(commit_s) and results.version == version:
+            await run.wait_until(lambda: False, UNRELATED_S)  # the result may follow directly
         await results.read()
-        interval_s = commit_s - previous_s if is_unrelated(commit_s) else None
+        interval_s = commit_s - previous_s if is_unrelated_to_work(commit_s) else None
         if interval_s is not None and is_in_phase:
             break
         previous_s = commit_s
     return interval_s
 
 
-def is_far(commit_s: float, work: Iterable[tuple[float, float]]) -> bool:
+def is_commit_far_from_work(commit_s: float, work: Iterable[tuple[float, float]]) -> bool:
     """Return True if a commit is not close to any work, given as its earliest and latest time."""
     return all(not first - UNRELATED_S < commit_s < last + UNRELATED_S for first, last in work)
 
 
-async def _feed_singly(run: ProgramRun) -> None:
+async def _feed_one_at_a_time(run: ProgramRun) -> None:
     """Write one record at a time, and note the results that appear after each.
 
     The run gives up if the program takes too long for a result, or collects records for a batch.
@@ -141,13 +150,14 @@ async def _feed_singly(run: ProgramRun) -> None:
             version = results.version
             await run.sleep(0.01)
             await results.read()
-        values = {(each.place, each.key, each.value) for each in known}
+        values = {(result.sink, result.key, result.value) for result in known}
         new = [
-            each
-            for each in results.counted
-            if each not in known
+            result
+            for result in results.counted
+            if result not in known
             and (
-                each.position.partition >= 0 or (each.place, each.key, each.value) not in values
+                result.position.partition >= 0
+                or (result.sink, result.key, result.value) not in values
             )
         ]
-        run.owners += [(run.feed.latest[0], each) for each in new]
+        run.owners += [(run.feed.latest[0], result) for result in new]

@@ -26,11 +26,11 @@ class ErrorReplies:
     error: str
     own_reply = b""
 
-    def spoil(self, data: bytes) -> bytes | None:
+    def make_request_fail(self, data: bytes) -> bytes | None:
         """Return the data with a request that fails; None if it has no request that may fail."""
         return data
 
-    def reword(self, data: bytes) -> bytes:
+    def rewrite_error(self, data: bytes) -> bytes:
         """Return the server's data, with a realistic error in place of the provoked one."""
         return data
 
@@ -52,14 +52,14 @@ class _Postgres(ErrorReplies):
     _BIND = re.compile(rb"[^\x00]*\x00[^\x00]*\x00(..)", re.DOTALL)
     _ERROR = re.compile(rb"E\x00\x00..S[^\x00]*\x00(?:[A-Za-z][^\x00]*\x00)+\x00", re.DOTALL)
 
-    def spoil(self, data: bytes) -> bytes | None:
+    def make_request_fail(self, data: bytes) -> bytes | None:
         """Let the last statement refer to something that does not exist.
 
         BEGIN and COMMIT never fail, because a failed COMMIT would also have to end its transaction.
         """
         spoiled = None
         is_statement = False
-        for start, end in self._messages(data):
+        for start, end in self._message_bounds(data):
             kind = data[start : start + 1]
             body = data[start + 5 : end]
             if kind in (b"Q", b"P"):
@@ -70,20 +70,20 @@ class _Postgres(ErrorReplies):
                 is_statement |= any(body[count_at : count_at + 2])
             if kind in (b"Q", b"E") and is_statement:
                 body = b"EXECUTE %s\0" % _MARK if kind == b"Q" else _MARK + bytes(5)
-                spoiled = data[:start] + self._message(kind, body) + data[end:]
+                spoiled = data[:start] + self._encode_message(kind, body) + data[end:]
                 is_statement = False
         return spoiled
 
-    def reword(self, data: bytes) -> bytes:
-        deadlock = self._message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
+    def rewrite_error(self, data: bytes) -> bytes:
+        deadlock = self._encode_message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
         return self._ERROR.sub(lambda error: deadlock if _MARK in error[0] else error[0], data)
 
     @staticmethod
-    def _message(kind: bytes, body: bytes) -> bytes:
+    def _encode_message(kind: bytes, body: bytes) -> bytes:
         return kind + (len(body) + 4).to_bytes(4) + body
 
     @staticmethod
-    def _messages(data: bytes) -> Iterator[tuple[int, int]]:
+    def _message_bounds(data: bytes) -> Iterator[tuple[int, int]]:
         """Yield the bounds of the whole messages at the start of the data."""
         start = 0
         while data[start : start + 1].isalpha():
@@ -105,19 +105,19 @@ class _Redis(ErrorReplies):
     )
     _ERROR = re.compile(rb"-ERR unknown command .?%s[^\r]*" % _MARK)
 
-    def spoil(self, data: bytes) -> bytes | None:
+    def make_request_fail(self, data: bytes) -> bytes | None:
         """Replace the first command with an unknown one. In MULTI, Redis then aborts the EXEC."""
-        for start, end in self._commands(data):
+        for start, end in self._command_bounds(data):
             if not self._NO_WRITE.match(data, start):
                 return data[:start] + b"*1\r\n$%d\r\n%s\r\n" % (len(_MARK), _MARK) + data[end:]
         return None
 
-    def reword(self, data: bytes) -> bytes:
+    def rewrite_error(self, data: bytes) -> bytes:
         return self._ERROR.sub(
             b"-OOM command not allowed when used memory > 'maxmemory'.", data
         )
 
-    def _commands(self, data: bytes) -> Iterator[tuple[int, int]]:
+    def _command_bounds(self, data: bytes) -> Iterator[tuple[int, int]]:
         """Yield the bounds of the whole commands at the start of the data."""
         start = 0
         while self.greeting.match(data, start) and (array := self._LENGTH.match(data, start)):
@@ -130,7 +130,7 @@ class _Redis(ErrorReplies):
             start = end
 
 
-def protocol_of(greeting: bytes) -> ErrorReplies | None:
+def detect_protocol(greeting: bytes) -> ErrorReplies | None:
     """Return the protocol of a connection that begins with this request, if it is a known one."""
     protocols = (_Http(), _Postgres(), _Redis())
     return next((protocol for protocol in protocols if protocol.greeting.match(greeting)), None)

@@ -20,17 +20,20 @@ RECORDS_WITH_FURTHER = 300
 def can_share_runs(baseline: Baseline, first: ObservedRun) -> bool:
     """Return True if the results of a part of the input can be judged without the rest."""
     old = {result.value for result in first.before}
-    places = {*baseline.places, *(total.place for total in baseline.sums)}
-    results = [r for r in first.results if r.place in places and r.value not in old]
+    sinks = {*baseline.sinks, *(total.sink for total in baseline.sums)}
+    results = [r for r in first.results if r.sink in sinks and r.value not in old]
     return (
         baseline.compare == "ids"
         and bool(baseline.topics)
         and not (baseline.totals or baseline.sums or baseline.usage.in_memory)
-        and (baseline.is_log or all(len(baseline.names(result)) == 1 for result in results))
+        and (
+            baseline.has_only_log_sinks
+            or all(len(baseline.record_ids_of(result)) == 1 for result in results)
+        )
     )
 
 
-def without_further(
+def without_further_records(
     run: ObservedRun, baseline: Baseline, usual: Collection[str]
 ) -> ObservedRun:
     """Return a run as it was before it got further records."""
@@ -39,38 +42,38 @@ def without_further(
         run,
         inputs={name: position for name, position in run.inputs.items() if name in usual},
         results=[
-            result for result in run.results if further.isdisjoint(baseline.names(result))
+            result
+            for result in run.results
+            if further.isdisjoint(baseline.record_ids_of(result))
         ],
     )
 
 
-def with_further(
+def extend_baseline(
     baseline: Baseline, runs: Sequence[ObservedRun], names: Sequence[str]
 ) -> Baseline:
     """Return a baseline with further records, up to the first one on which the runs disagree."""
-    by_record = [baseline.by_record(run.results) for run in runs]
+    by_record = [baseline.group_by_record(run.results) for run in runs]
 
-    def is_agreed(name: str) -> bool:
+    def runs_agree_on(name: str) -> bool:
         first, *others = (
             sorted(
-                place if baseline.is_log else fingerprint(result, baseline.ignored)
-                for place, results in run_results[name].items()
+                sink if baseline.has_only_log_sinks else fingerprint(result, baseline.ignored)
+                for sink, results in run_results[name].items()
                 for result in results
             )
             for run_results in by_record
         )
         return all(name in run.inputs for run in runs) and all(o == first for o in others)
 
-    agreed = list(takewhile(is_agreed, names))
+    agreed = list(takewhile(runs_agree_on, names))
     while agreed and not by_record[0][agreed[-1]]:
         agreed.pop()  # a fault would meet no write
     counts = dict(baseline.counts)
     results = list(baseline.results)
     for name in agreed:
-        counts[name] = {
-            place: (len(own), len(own)) for place, own in by_record[0][name].items()
-        }
+        counts[name] = {sink: (len(own), len(own)) for sink, own in by_record[0][name].items()}
         results += [result for own in by_record[0][name].values() for result in own]
-    forwarded = (r for r in runs[0].results if r.place in baseline.intermediate_topics)
-    detours = baseline.detours and baseline.names_in(forwarded)
+    forwarded = (r for r in runs[0].results if r.sink in baseline.intermediate_topics)
+    detours = baseline.detours and baseline.record_ids_in(forwarded)
     return replace(baseline, counts=counts, results=results, detours=detours)

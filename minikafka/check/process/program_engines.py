@@ -17,16 +17,16 @@ POLL_S = 0.05
 
 async def gather_all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines at the same time; if one fails, end the others first."""
-    tasks = [asyncio.create_task(each) for each in works]
+    tasks = [asyncio.create_task(work) for work in works]
     try:
         if tasks:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)  # noqa: TID251 - its sets are not used
         return [task.result() for task in tasks if task.done()]
     finally:
-        await end_tasks(tasks)
+        await cancel_and_wait(tasks)
 
 
-async def end_tasks(tasks: Collection[asyncio.Task[Any]]) -> None:
+async def cancel_and_wait(tasks: Collection[asyncio.Task[Any]]) -> None:
     """Cancel tasks, and wait for their end, whatever they raise."""
     for task in tasks:
         task.cancel()
@@ -59,7 +59,7 @@ class _DaskEngine(ProgramEngine):
         self, function: Callable[..., Coroutine[Any, Any, T]], *arguments: object
     ) -> T:
         call = partial(function, *arguments)  # Dask would search tuples and lists for tasks
-        future = self._cluster.client.submit(_call_there, call, pure=False)
+        future = self._cluster.client.submit(_call_on_worker, call, pure=False)
         try:
             while not future.done():
                 self._cluster.check_workers()
@@ -73,7 +73,7 @@ class _DaskEngine(ProgramEngine):
         return result
 
 
-def _call_there(call: Callable[[], Coroutine[Any, Any, Any]]) -> tuple[bool, Any]:
+def _call_on_worker(call: Callable[[], Coroutine[Any, Any, Any]]) -> tuple[bool, Any]:
     """Return the result, or an error that the check expects, which Dask would log as a failure."""
     try:
         return False, asyncio.run(call())

@@ -75,7 +75,7 @@ class ProgramFeed:
                 other, which keeps their order if leaders change.
         """
         records = [self.left.popleft() for _ in range(min(count, len(self.left)))]
-        self.latest = [each.name for each in records]
+        self.latest = [record.name for record in records]
         await self._send(records, at_once=at_once)
 
     @property
@@ -89,19 +89,19 @@ class ProgramFeed:
     async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:
         if not at_once:
             for record in records:
-                await self._write_judged([record])
+                await self._write_and_track([record])
             return
         batches: dict[tuple[str, int], list[InputRecord]] = defaultdict(list)
         for record in records:
             batches[record.topic, record.partition].append(record)
-        await asyncio.gather(*map(self._write_judged, batches.values()))
+        await asyncio.gather(*map(self._write_and_track, batches.values()))
 
     def end_input(self) -> None:
         """Judge no further records. The next ones take the place of the spare records."""
         self._spare = deque([*self.left, *self._spare][: len(self._spare)])
         self.left.clear()
 
-    async def write_spare(self) -> None:
+    async def write_spare_records(self) -> None:
         """Write more records, for a program that waits until it has a whole batch."""
         while self._spare:
             await self._write([self._spare.popleft()])
@@ -113,24 +113,24 @@ class ProgramFeed:
         stamp = record.timestamp_ms if record.timestamp_ms >= 0 else wall_ms()
         decoded = DecodedRecord(0, stamp, record.key, record.value, record.headers)
         offset = await write_aborted(self._cluster, record.topic, record.partition, decoded)
-        self._stored(record, offset)
+        self._track_stored_record(record, offset)
         self._recorder.add("aborted", (record.name,))
 
-    async def write_bad(self, like: InputRecord) -> None:
+    async def write_unparsable(self, like: InputRecord) -> None:
         """Write a record that is neither text nor JSON, Avro or Protobuf, into another's partition."""
         bad = InputRecord("", like.topic, like.partition, None, BAD_VALUE)
         (offset,) = await self._write([bad])
         position = Position(like.topic, like.partition, offset)
         self._recorder.add("event", text=f"{position} is a record that cannot be parsed")
 
-    async def _write_judged(self, records: Sequence[InputRecord]) -> None:
+    async def _write_and_track(self, records: Sequence[InputRecord]) -> None:
         for record, offset in zip(records, await self._write(records), strict=True):
-            self._stored(record, offset)
+            self._track_stored_record(record, offset)
 
-    def _stored(self, record: InputRecord, offset: int) -> None:
+    def _track_stored_record(self, record: InputRecord, offset: int) -> None:
         leader = self._cluster.leader(record.topic, record.partition)
         position = Position(record.topic, record.partition, offset)
-        self._recorder.stored(record.name, position, f"broker {leader}")
+        self._recorder.add_input_record(record.name, position, f"broker {leader}")
 
     async def _write(self, records: Sequence[InputRecord]) -> list[int]:
         """Write records of one partition; return their offsets.
@@ -141,8 +141,16 @@ class ProgramFeed:
         topic = records[0].topic
         partition = records[0].partition
         values = [
-            Record(topic, partition, -1, each.timestamp_ms, each.key, each.value, each.headers)
-            for each in records
+            Record(
+                topic,
+                partition,
+                -1,
+                record.timestamp_ms,
+                record.key,
+                record.value,
+                record.headers,
+            )
+            for record in records
         ]
         try:
             written = await with_retries(
@@ -153,4 +161,4 @@ class ProgramFeed:
                 f"the brokers refuse the input record {records[0].name} ({error}): "
                 "change the input, or the limit with --config"
             ) from error
-        return [each.offset for each in written]
+        return [record.offset for record in written]

@@ -9,12 +9,12 @@ from contextlib import suppress
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
 from minikafka.check.input_records import CheckInput
-from minikafka.check.process.broker_view import BrokerView, watch
+from minikafka.check.process.broker_view import BrokerView, start_recording_requests
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext, run_context
-from minikafka.check.process.start_failures import crash_error, not_started
-from minikafka.check.results import is_dead_letter_topic, is_own_topic
+from minikafka.check.process.start_failures import crash_error, start_timeout_error
+from minikafka.check.results import is_dead_letter_topic, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import image_of
@@ -30,31 +30,31 @@ PRODUCER_S = 4.0
 """A program that has written for this long without reading has no input topic."""
 
 
-async def input_topics(options: CheckOptions, number: str) -> dict[str, int]:
+async def discover_input_topics(options: CheckOptions, number: str) -> dict[str, int]:
     """Return the topics that the program reads, as {name: partitions}; none for a pure producer.
 
     Raises:
         CheckImpossible: the program cannot be started, ends, or neither reads nor writes.
     """
     async with run_context(options, number) as context:
-        recorder, view = watch(context.cluster)
+        recorder, view = start_recording_requests(context.cluster)
         supervisor = ProgramSupervisor(context, recorder, view, ())
         receiver = HttpReceiver(recorder)
         try:
             if options.receiver_port is not None:
                 context.values["http"] = await receiver.start(options.receiver_port)
-            await context.begin()
+            await context.prepare()
             await supervisor.start()
-            await _until_it_reads(context, supervisor, view, recorder)
+            await _wait_until_program_reads(context, supervisor, view, recorder)
         finally:
-            await supervisor.end()
+            await supervisor.stop_all()
             await receiver.stop()
-    names = [name for name in view.subscribed or view.fetched if not is_own_topic(name)]
+    names = [name for name in view.subscribed or view.fetched if not is_internal_topic(name)]
     names = [name for name in names if name not in (*options.output, *options.dead_letters)]
     return dict.fromkeys([n for n in names if not is_dead_letter_topic(n)] or names, PARTITIONS)
 
 
-async def _until_it_reads(
+async def _wait_until_program_reads(
     context: RunContext,
     supervisor: ProgramSupervisor,
     view: BrokerView,
@@ -63,16 +63,16 @@ async def _until_it_reads(
     end_s = produced_s = float("inf")
     has_restarted = False
     while recorder.now() < min(end_s, produced_s + PRODUCER_S):
-        has_created = await _create_missing(context.cluster, view)
+        has_created = await _create_missing_topics(context.cluster, view)
         await supervisor.reap()
-        if any(not is_own_topic(name) for name in (*view.subscribed, *view.fetched)):
+        if any(not is_internal_topic(name) for name in (*view.subscribed, *view.fetched)):
             end_s = min(end_s, recorder.now() + (MORE_S if view.subscribed else 2 * MORE_S))
         elif view.produced and not recorder.usage.groups:
             produced_s = min(produced_s, recorder.now())
         elif view.connected_s is not None and recorder.now() > context.start_timeout_s:
             message = "the program reads no topic: add --topic, or raise --start-timeout"
             raise CheckImpossible(message, supervisor.output())
-        elif failure := not_started(context, supervisor, view):
+        elif failure := start_timeout_error(context, supervisor, view):
             raise failure
         is_waiting = view.described and not (
             view.fetched or view.produced or recorder.usage.groups
@@ -84,9 +84,9 @@ async def _until_it_reads(
         ):
             # A client can miss a topic that its own request has created, until its next refresh.
             has_restarted = True
-            await supervisor.end()
+            await supervisor.stop_all()
             await supervisor.start()
-        if not supervisor.instances:
+        if not supervisor.instance_count:
             if end_s < float("inf") or (view.produced and not supervisor.exits[-1]):
                 return  # the view would forget the topics at the next start
             if sum(map(bool, supervisor.exits)) > 2 or not (
@@ -97,7 +97,7 @@ async def _until_it_reads(
         await asyncio.sleep(POLL_S)
 
 
-async def _create_missing(cluster: AsyncCluster, view: BrokerView) -> bool:
+async def _create_missing_topics(cluster: AsyncCluster, view: BrokerView) -> bool:
     """Create the topics that a client has asked for; return True if there were any."""
     names = list(view.missing)
     view.missing.clear()
@@ -107,7 +107,7 @@ async def _create_missing(cluster: AsyncCluster, view: BrokerView) -> bool:
     return bool(names)
 
 
-async def fed_input(options: CheckOptions, number: str) -> CheckInput:
+async def capture_feed_command_input(options: CheckOptions, number: str) -> CheckInput:
     """Run the command of `--feed` on a cluster of its own; return the records that it wrote.
 
     A producer that does not end is ended when it has written enough records.
@@ -120,20 +120,20 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
         cluster = context.cluster
         for name, partitions in options.topics.items():
             await cluster.create_topic(name, partitions=partitions)
-        recorder, view = watch(cluster)
+        recorder, view = start_recording_requests(cluster)
         lines: deque[str] = deque(maxlen=OUTPUT_LINES)
-        await context.begin()
+        await context.prepare()
         tree = await context.start_command(options.feed, lambda _, line: lines.append(line))
         enough_s = context.timeout_s
         while tree.exit_code is None and recorder.now() < enough_s:
-            await _create_missing(cluster, view)
+            await _create_missing_topics(cluster, view)
             if len(recorder.sent) >= (options.records or RECORDS):
                 enough_s = min(enough_s, recorder.now() + MORE_S)
             await asyncio.sleep(POLL_S)
         code = tree.exit_code
         await tree.kill()
-        names = [n for n in options.topics or view.produced if not is_own_topic(n)]
-        records = [each for name in names for each in cluster.records(name)]
+        names = [n for n in options.topics or view.produced if not is_internal_topic(n)]
+        records = [record for name in names for record in cluster.records(name)]
         if code or not records:
             why = (
                 f"ended with exit code {code}" if code else "wrote no record to an input topic"
@@ -146,23 +146,23 @@ async def fed_input(options: CheckOptions, number: str) -> CheckInput:
         image = image_of(cluster)
         return CheckInput(
             {name: len(image.topics[name].partitions) for name in names},
-            _in_order(records)[:limit],
+            _interleave_partitions(records)[:limit],
             schemas=await context.registry.schemas() if context.registry else [],
         )
 
 
-def _in_order(records: list[Record]) -> list[InputRecord]:
+def _interleave_partitions(records: list[Record]) -> list[InputRecord]:
     """Return the records with the partitions taking turns, each in its own order."""
-    records = sorted(records, key=lambda each: each.offset)
+    records = sorted(records, key=lambda record: record.offset)
     return [
         InputRecord(
-            record_name(each.topic, number),
-            each.topic,
-            each.partition,
-            each.key,
-            each.value,
-            each.headers,
-            each.timestamp_ms,
+            record_name(record.topic, number),
+            record.topic,
+            record.partition,
+            record.key,
+            record.value,
+            record.headers,
+            record.timestamp_ms,
         )
-        for number, each in enumerate(records, 1)
+        for number, record in enumerate(records, 1)
     ]

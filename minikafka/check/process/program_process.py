@@ -29,10 +29,10 @@ class ProcessTree(ChildProcess):
         same executable, as the master of several workers does.
         """
         processes = self.family.processes()
-        found: dict[int, psutil.Process] = {}
+        mains: dict[int, psutil.Process] = {}
         for process in processes:
             with ProcessFamily.ignore_exited():
-                peers = (each.raddr for each in tcp_connections(process))
+                peers = (connection.raddr for connection in tcp_connections(process))
                 if not any(peer and peer.port in ports for peer in peers):
                     continue
                 with ProcessFamily.ignore_exited():
@@ -40,8 +40,8 @@ class ProcessTree(ChildProcess):
                         parent := self.family.known.get(process.ppid())
                     ) and parent.exe() == process.exe():
                         process = parent
-                found[process.pid] = process
-        self._mains = list(found.values()) or self._mains
+                mains[process.pid] = process
+        self._mains = list(mains.values()) or self._mains
 
     @property
     def is_program_found(self) -> bool:
@@ -53,19 +53,22 @@ class ProcessTree(ChildProcess):
         """True if the program has ended, although a wrapper may still run."""
         return bool(self._mains) and not any(map(is_alive, self._mains))
 
-    def _program(self) -> list[psutil.Process]:
+    def _program_processes(self) -> list[psutil.Process]:
         """Return the processes of the program and their children; all if they are not known."""
         processes = self.family.processes()
-        found = {each.pid for each in self._mains}
+        process_ids = {main.pid for main in self._mains}
         for process in processes:
             with ProcessFamily.ignore_exited():
-                found |= {process.pid} if process.ppid() in found else set()
-        return [each for each in processes if each.pid in found or not self._mains]
+                if process.ppid() in process_ids:
+                    process_ids.add(process.pid)
+        return [
+            process for process in processes if process.pid in process_ids or not self._mains
+        ]
 
     def kill_program(self) -> None:
         """Kill the program. A wrapper such as `tee` can still pass its last lines on."""
         self.family.call_on_processes("suspend", self._mains)
-        self.family.call_on_processes("kill", self._program())
+        self.family.call_on_processes("kill", self._program_processes())
 
     def ask_to_end(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
@@ -74,10 +77,12 @@ class ProcessTree(ChildProcess):
     def pause(self, is_paused: bool) -> None:
         """Freeze the program, as SIGSTOP does, or let it continue."""
         # Windows counts how often a process is suspended, and `resume` undoes one time.
-        program = dict.fromkeys([*self._mains, *self._program()]) if is_paused else None
+        program = (
+            dict.fromkeys([*self._mains, *self._program_processes()]) if is_paused else None
+        )
         self.family.call_on_processes("suspend" if is_paused else "resume", program)
 
-    def processor_s(self) -> float:
+    def cpu_time_s(self) -> float:
         """Return the processor time of the processes that have not ended."""
         total = 0.0
         for process in self.family.processes():
@@ -85,36 +90,52 @@ class ProcessTree(ChildProcess):
                 total += sum(process.cpu_times()[:2])
         return total
 
-    def files(self) -> Iterator[str]:
+    def written_file_names(self) -> Iterator[str]:
         """Yield the names of the files that the program writes to."""
-        for process in self._program():
+        for process in self._program_processes():
             with ProcessFamily.ignore_exited():
                 paths = written_files(process)
                 yield from (
                     os.path.basename(path) for path in paths if not _NO_SINK.search(path)
                 )
 
-    def servers(self, ports: Collection[int]) -> Iterator[str]:
+    def connected_servers(self, ports: Collection[int]) -> Iterator[str]:
         """Yield the addresses of the servers that the program uses.
 
         Args:
             ports: of the servers that belong to the check.
         """
-        for process in self._program():
+        for process in self._program_processes():
             with ProcessFamily.ignore_exited():
                 connections = tcp_connections(process)
-                own = {*ports, *(each.laddr.port for each in connections if each.laddr)}
-                for each in connections:
-                    if each.status == psutil.CONN_ESTABLISHED and each.raddr.port not in own:
-                        yield f"{each.raddr.ip}:{each.raddr.port}"
+                own = {
+                    *ports,
+                    *(connection.laddr.port for connection in connections if connection.laddr),
+                }
+                for connection in connections:
+                    if (
+                        connection.status == psutil.CONN_ESTABLISHED
+                        and connection.raddr.port not in own
+                    ):
+                        yield f"{connection.raddr.ip}:{connection.raddr.port}"
 
     def has_had_clients(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
         with ProcessFamily.ignore_exited():
-            own = (each for process in self._program() for each in tcp_connections(process))
-            ports = {each.laddr.port for each in own if each.status == psutil.CONN_LISTEN}
+            own = (
+                connection
+                for process in self._program_processes()
+                for connection in tcp_connections(process)
+            )
+            ports = {
+                connection.laddr.port
+                for connection in own
+                if connection.status == psutil.CONN_LISTEN
+            }
             return bool(ports) and any(
-                each.laddr and each.raddr and ports & {each.laddr.port, each.raddr.port}
-                for each in psutil.net_connections("tcp")
+                connection.laddr
+                and connection.raddr
+                and ports & {connection.laddr.port, connection.raddr.port}
+                for connection in psutil.net_connections("tcp")
             )
         return False

@@ -8,9 +8,9 @@ from collections.abc import Callable, Sequence
 
 from minikafka.check.application_run import KafkaUsage, PlayedEpisode, Position, RunStep
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
-from minikafka.check.input_records import CheckInput, record_names
+from minikafka.check.input_records import CheckInput, find_record_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.broker_view import watch
+from minikafka.check.process.broker_view import start_recording_requests
 from minikafka.check.process.program_feed import ProgramFeed
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.request_feed import RequestFeed
@@ -21,7 +21,7 @@ from minikafka.check.process.run_progress import RunProgress
 from minikafka.check.process.run_results import RunResults
 from minikafka.check.process.sinks import Sink, TopicSink
 from minikafka.check.process.sqlite_sink import SQLITE, SqliteSink
-from minikafka.check.process.start_failures import crash_error, not_started
+from minikafka.check.process.start_failures import crash_error, start_timeout_error
 from minikafka.check.results import (
     LOGS,
     STDERR,
@@ -31,7 +31,7 @@ from minikafka.check.results import (
     ResultDecoder,
     ResultSource,
     TopicResults,
-    is_own_topic,
+    is_internal_topic,
 )
 from minikafka.harness.record_reader import InputRecord
 
@@ -61,34 +61,38 @@ class ProgramRun:
     def __init__(
         self,
         context: RunContext,
-        given: CheckInput,
+        check_input: CheckInput,
         records: Sequence[InputRecord],
         plan: RunPlan,
     ) -> None:
-        options, cluster = context.options, context.cluster
-        self.context, self.cluster, self.plan = context, cluster, plan
-        self.recorder, self.view = watch(cluster, given.topics)
+        options = context.options
+        self.context = context
+        self.cluster = context.cluster
+        self.plan = plan
+        self.recorder, self.view = start_recording_requests(self.cluster, check_input.topics)
         recorder = self.recorder
         recorder.on_step.append(self._on_step)
-        self._topics = list(given.topics)
-        self._places = [(name, n) for name, count in given.topics.items() for n in range(count)]
+        self._topics = list(check_input.topics)
+        self._partitions = [
+            (name, n) for name, count in check_input.topics.items() for n in range(count)
+        ]
         self.supervisor = ProgramSupervisor(
-            context, recorder, self.view, self._places, self._on_line
+            context, recorder, self.view, self._partitions, self._on_line
         )
         self.clock = self.supervisor.clock
-        judged, spare = records[: len(given.records)], records[len(given.records) :]
-        self.feed = ProgramFeed(cluster, recorder, judged, spare)
+        judged = records[: len(check_input.records)]
+        self.feed = ProgramFeed(self.cluster, recorder, judged, spare=records[len(judged) :])
         if options.request is not None:
             self.feed = RequestFeed(context, recorder, judged)
         self._sqlite = SqliteSink(context.values["dir"])
-        values = [each.value or b"" for each in given.records]
+        values = [record.value or b"" for record in check_input.records]
         self._logs = {1: LogResults(STDOUT, values), 2: LogResults(STDERR, values)}
         self._decoder = ResultDecoder(context.registry)
         self.receiver = None if options.receiver_port is None else HttpReceiver(recorder)
         command = options.results_command
         self._command = None if command is None else CommandResults(context, command)
         self.results = RunResults(
-            self._sources(),
+            self._result_sources(),
             recorder,
             self.view,
             self._topics,
@@ -105,7 +109,7 @@ class ProgramRun:
             options.late or 0,
             is_shared=plan.is_shared,
         )
-        self._limit_s = _limit_s(context, plan)
+        self._limit_s = _run_time_limit_s(context, plan)
         self._start_limit_s = context.start_timeout_s
         self._exits: list[tuple[int, ...]] = []
         self._hurried_s = 0.0
@@ -117,28 +121,30 @@ class ProgramRun:
         self.episode = next(iter(plan.episodes), None)
         self.played: list[PlayedEpisode] = []
 
-    def _sources(self) -> list[ResultSource]:
-        baseline, outputs = self.plan.baseline, self.context.options.output
+    def _result_sources(self) -> list[ResultSource]:
+        baseline = self.plan.baseline
+        outputs = self.context.options.output
 
-        def topics() -> list[str]:
+        def result_topics() -> list[str]:
             return list(dict.fromkeys([*outputs, *self.recorder.usage.written]))
 
         logs = [
-            log for log in self._logs.values() if not baseline or log.place in baseline.places
+            log for log in self._logs.values() if not baseline or log.sink in baseline.sinks
         ]
-        others = [each for each in (self.receiver, self._command) if each is not None]
-        return [TopicResults(self.cluster, topics, self._decoder), *logs, *others]
+        others = [source for source in (self.receiver, self._command) if source is not None]
+        return [TopicResults(self.cluster, result_topics, self._decoder), *logs, *others]
 
     def _on_line(self, fd: int, line: str) -> None:
-        result, baseline = self._logs[fd].add(line), self.plan.baseline
+        result = self._logs[fd].add(line)
+        baseline = self.plan.baseline
         if result is None:
             return
         if baseline is None:
-            is_result = bool(record_names(self._topics, line))
+            is_result = bool(find_record_ids(self._topics, line))
         else:
-            is_result = result.place in baseline.places and bool(baseline.names(result))
+            is_result = result.sink in baseline.sinks and bool(baseline.record_ids_of(result))
         if is_result:
-            self.recorder.send(result.place, result)
+            self.recorder.add_sent_result(result.sink, result)
 
     def _on_step(self, step: RunStep) -> None:
         """Note the steps that concern the check's input; a program may also feed itself."""
@@ -147,9 +153,13 @@ class ProgramRun:
             self.view.note_activity()
         if step.position is None or step.kind not in ("stored", "received", "committed"):
             return
-        ours = [each for each in self.recorder.inputs.values() if each[:2] == step.position[:2]]
+        ours = [
+            position
+            for position in self.recorder.inputs.values()
+            if position[:2] == step.position[:2]
+        ]
         if step.kind == "committed":
-            passed = {each for each in ours if each.offset < step.position.offset}
+            passed = {position for position in ours if position.offset < step.position.offset}
             if passed <= self._has_committed:
                 return
             self._has_committed |= passed
@@ -171,7 +181,7 @@ class ProgramRun:
             and exits[-1][0] == len(self.recorder.inputs)
         )
 
-    def allow(self, seconds: float) -> None:
+    def extend_deadline(self, seconds: float) -> None:
         """Add time in which the program cannot work to the limit of the run."""
         self._limit_s += seconds
 
@@ -192,14 +202,16 @@ class ProgramRun:
         A consumer with `auto.offset.reset=latest` would miss earlier records.
         """
         for relay in self.context.relays.values():
-            relay.names_record = lambda data: record_names(self._topics, data.decode("latin-1"))
-        if self._places:
+            relay.names_record = lambda data: find_record_ids(
+                self._topics, data.decode("latin-1")
+            )
+        if self._partitions:
             await self.supervisor.start()
-            await self.until_located()
+            await self.wait_until_fetching()
         await self.results.read()
         self.before = list(self.results.results)
 
-    async def until(
+    async def wait_until(
         self, condition: Callable[[], object], seconds: float = float("inf")
     ) -> bool:
         """Keep the program running until a condition holds; return False if the time is over.
@@ -226,53 +238,60 @@ class ProgramRun:
             await asyncio.sleep(min(POLL_S, left_s))
             await self._poll()
 
-    async def until_located(self) -> None:
+    async def wait_until_fetching(self) -> None:
         """Wait until the running process fetches the input partitions."""
-        baseline, view = self.plan.baseline, self.view
-        wanted = set(self._places if baseline is None else baseline.usage.located)
+        baseline = self.plan.baseline
+        view = self.view
+        wanted = set(self._partitions if baseline is None else baseline.usage.located)
         if wanted:
-            await self.until(
+            await self.wait_until(
                 lambda: self._ends_when_idle or (not self.supervisor.is_ending and view.located)
             )
         if wanted and not self._ends_when_idle:
-            await self.until(
+            await self.wait_until(
                 lambda: wanted <= view.located or self.clock.since(view.active_s) > LOCATE_S,
                 self.context.start_timeout_s,
             )
 
     async def finish(self) -> ObservedRun:
         """Wait until the program does nothing more, end it, and return what was observed."""
-        await self.until(self.is_over)
-        if self.episode is not None and self.progress.is_unsure and not self.has_given_up:
+        await self.wait_until(self.is_over)
+        if (
+            self.episode is not None
+            and self.progress.may_be_only_slow
+            and not self.has_given_up
+        ):
             # A member that has died may still have partitions, or a batch may be incomplete.
-            await self.supervisor.expire()
+            await self.supervisor.expire_sessions()
             if self.plan.baseline is not None and self.plan.baseline.compare == "ids":
-                await self.feed.write_spare()
+                await self.feed.write_spare_records()
             self.view.note_activity()
-            await self.until(self.is_over)
-        await self._await_saved()
+            await self.wait_until(self.is_over)
+        await self._wait_for_outbox_records()
         usage = self.recorder.usage
-        sinks = self._measure(usage) if self.plan.baseline is None else []
-        await self._last_reading()
-        await self.supervisor.end(in_order=not self.progress.is_whole)
+        sinks = self._measure_usage(usage) if self.plan.baseline is None else []
+        await self._read_results_before_exit()
+        await self.supervisor.stop_all(in_order=not self.progress.has_all_results)
         # Until a transaction has ended, only its timeout (60 s by default) reveals it.
         if usage.transactional or self.view.timeout_s > 60:
-            await self.supervisor.expire()  # an open transaction hides later results
-        await self._reading_after_the_end(usage)
-        run = await self.recorder.observed(self.results.results, self._decoder)
+            await self.supervisor.expire_sessions()  # an open transaction hides later results
+        await self._read_results_after_exit(usage)
+        run = await self.recorder.build_observed_run(self.results.results, self._decoder)
         usage.step_s = self.results.step_s
         run.before = self.before
         run.owners = self.owners
         run.episodes = self.played
-        run.overwrites, run.sinks = self.results.overwrites, sinks
+        run.overwrites = self.results.overwrites
+        run.sinks = sinks
         run.output = self.supervisor.output()
-        run.unreached, run.is_unsure = self.progress.unreached(), self.progress.is_unsure
+        run.unreached = self.progress.first_unfinished_record()
+        run.is_unsure = self.progress.may_be_only_slow
         run.errors = self.errors
         return run
 
     async def close(self) -> None:
         """End the program, whatever it does."""
-        await self.supervisor.end()
+        await self.supervisor.stop_all()
         await self.feed.close()
         await self.results.close()
         if self.receiver is not None:
@@ -281,7 +300,9 @@ class ProgramRun:
     # --- keeping the program running -----------------------------------------------------------
 
     async def _poll(self) -> None:
-        supervisor, view, now_s = self.supervisor, self.view, self.recorder.now()
+        supervisor = self.supervisor
+        view = self.view
+        now_s = self.recorder.now()
         await supervisor.reap()
         missing = [
             name
@@ -290,26 +311,27 @@ class ProgramRun:
         ]
         if missing and self.plan.baseline is None and not set(missing) <= set(self.plan.topics):
             raise TopicsMissing(missing)
-        if not supervisor.instances and self._may_start():
-            self._start_limit_s += self.context.start_timeout_s * (not supervisor.exits)
+        if not supervisor.instance_count and self._decide_restart():
+            if not supervisor.exits:
+                self._start_limit_s += self.context.start_timeout_s
             await supervisor.start()
         if (
-            self._places
+            self._partitions
             and not view.located
-            and (failure := not_started(self.context, supervisor, view))
+            and (failure := start_timeout_error(self.context, supervisor, view))
         ):
             raise failure
         if isinstance(self.feed, RequestFeed):
             self._check_requests(self.feed)
-        if self.clock.now() > self._start_limit_s + self._limit_s or self._is_late():
+        if self.clock.now() > self._start_limit_s + self._limit_s or self._has_timed_out():
             raise CheckImpossible(
                 f"the program is still at work after {self.context.timeout_s:g} s: "
                 "raise --timeout, or give it fewer records with --records",
                 supervisor.output(),
             )
-        if view.located or self._ends_when_idle or not self._places:
+        if view.located or self._ends_when_idle or not self._partitions:
             self.results.poll()
-        await self._hurry(now_s)
+        await self._skip_fetch_wait(now_s)
 
     def _check_requests(self, feed: RequestFeed) -> None:
         """Refuse a program that accepts no request without faults."""
@@ -322,35 +344,42 @@ class ProgramRun:
                 self.supervisor.output(),
             )
 
-    def _is_late(self) -> bool:
+    def _has_timed_out(self) -> bool:
         """Return True if the running process has worked for longer than `--timeout`."""
         stored = next(
             (step.at_s for step in self.recorder.steps if step.kind == "stored"), None
         )
-        if self._places and (stored is None or not self.view.located):
+        if self._partitions and (stored is None or not self.view.located):
             return False
         return self.clock.since(max(stored or 0.0, self.supervisor.started_s)) > self._limit_s
 
-    def _may_start(self) -> bool:
+    def _decide_restart(self) -> bool:
         """Return True if the program, which has ended, is to be started again.
 
         Raises:
             CheckImpossible: it is in a crash loop.
         """
-        exits, recorder = self.supervisor.exits, self.recorder
+        exits = self.supervisor.exits
+        recorder = self.recorder
         if len(exits) == len(self._exits):
             return True  # the check has ended it
-        progress = len(recorder.inputs), len(self._has_committed), len(self.progress.lacking())
+        progress = (
+            len(recorder.inputs),
+            len(self._has_committed),
+            len(self.progress.records_lacking_results()),
+        )
         # A program that exits at each failed write is not in a crash loop.
         self._exits.append((*progress, recorder.disturbed_writes if exits[-1] else 0))
         is_loop = self._exits[-FRUITLESS_EXITS_MAX:] == self._exits[-1:] * FRUITLESS_EXITS_MAX
-        if self._places and not exits[-1] and self.view.connected_s is not None:
+        if self._partitions and not exits[-1] and self.view.connected_s is not None:
             # It ends when it has no input left. It has finished if a whole start found none.
             self._ends_when_idle = True
             self.has_given_up = not self.feed.left and self.is_idle
             return not self.has_given_up
         is_calm = self.episode is None
-        if is_calm and (sum(map(bool, exits)) > 1 or (self._places and not recorder.inputs)):
+        if is_calm and (
+            sum(map(bool, exits)) > 1 or (self._partitions and not recorder.inputs)
+        ):
             raise crash_error(
                 self.context, self.supervisor, self.view, has_input=bool(recorder.inputs)
             )
@@ -361,16 +390,16 @@ class ProgramRun:
             and self.episode.fault != "bad-record"
         ):
             raise CheckImpossible(
-                f"after {self.episode.words}, the program ends with exit code {exits[-1]} at "
+                f"after {self.episode.description}, the program ends with exit code {exits[-1]} at "
                 f"each start: correct that, or add --skip-fault {self.episode.fault}",
                 self.supervisor.output(),
             )
-        self.has_given_up = is_loop or not (exits[-1] or self._places)
+        self.has_given_up = is_loop or not (exits[-1] or self._partitions)
         return not self.has_given_up
 
-    async def _hurry(self, now_s: float) -> None:
+    async def _skip_fetch_wait(self, now_s: float) -> None:
         """End a fetch that waits for more data, which takes 10 s with the defaults of kafka-go."""
-        known = [each.usage for each in (self.recorder, self.plan.baseline) if each]
+        known = [source.usage for source in (self.recorder, self.plan.baseline) if source]
         wait_s = max(usage.fetch_wait_s for usage in known)
         is_due = now_s - max(self.view.active_s, self._hurried_s) > HURRY_S
         if wait_s and is_due and self.view.located and not self.progress.has_caught_up:
@@ -380,41 +409,49 @@ class ProgramRun:
 
     # --- the end -------------------------------------------------------------------------------
 
-    async def _await_saved(self) -> None:
+    async def _wait_for_outbox_records(self) -> None:
         """Wait for records that the program has saved in its own database, as an inbox or outbox does."""
-        baseline, progress = self.plan.baseline, self.progress
-        if baseline is None or self.episode is None or not progress.lacking():
+        baseline = self.plan.baseline
+        progress = self.progress
+        if baseline is None or self.episode is None or not progress.records_lacking_results():
             return
-        saved = set(record_names(self._topics, self._sqlite.contents()))
+        saved = set(find_record_ids(self._topics, self._sqlite.contents()))
         if not self.context.options.late:  # otherwise the run has waited already
-            self.allow(progress.unfinished_s)
-            await self.until(
-                lambda: saved.isdisjoint(progress.lacking()), progress.unfinished_s
+            self.extend_deadline(progress.unfinished_work_wait_s)
+            await self.wait_until(
+                lambda: saved.isdisjoint(progress.records_lacking_results()),
+                progress.unfinished_work_wait_s,
             )
-        for name in filter(saved.__contains__, progress.lacking()):
-            self.recorder.add("saved", (name,), text=f"{progress.unfinished_s:g}")
+        for name in filter(saved.__contains__, progress.records_lacking_results()):
+            self.recorder.add("saved", (name,), text=f"{progress.unfinished_work_wait_s:g}")
 
     def is_over(self) -> bool:
         """Return True if the program has been silent for so long that nothing more will come."""
         if self.feed.is_busy:
             return False
-        is_reading = not self.supervisor.is_ending and (self.view.located or not self._places)
-        if not self._places and self.view.connected_s is None:
+        is_reading = not self.supervisor.is_ending and (
+            self.view.located or not self._partitions
+        )
+        if not self._partitions and self.view.connected_s is None:
             is_late = self.progress.quiet_s > self.context.start_timeout_s
             return is_late and self.plan.baseline is not None
-        limit_s = self.progress.quiet_max_s() * self.plan.wait_factor
+        limit_s = self.progress.idle_timeout_s() * self.plan.wait_factor
         return bool(is_reading) and self.progress.quiet_s > limit_s
 
-    def _measure(self, usage: KafkaUsage) -> list[str]:
+    def _measure_usage(self, usage: KafkaUsage) -> list[str]:
         """Add what the processes show to the usage; return the files and servers that they use."""
         usage.located = sorted(self.view.ever_located)
-        relays = [each for each in dict.fromkeys(self.context.relays.values()) if each.is_used]
-        usage.stores = [relay.name for relay in relays] + [SQLITE] * bool(self._sqlite.files())
+        relays = [
+            relay for relay in dict.fromkeys(self.context.relays.values()) if relay.is_used
+        ]
+        usage.stores = [relay.name for relay in relays]
+        if self._sqlite.files():
+            usage.stores.append(SQLITE)
         usage.known_protocols = [relay.name for relay in relays if relay.knows_protocol]
         writes = {
             topic: self.view.produced[topic]
             for topic in usage.written
-            if not is_own_topic(topic)
+            if not is_internal_topic(topic)
         }
         writes |= {sink.name: sink.writes for sink in (self.receiver, *relays) if sink}
         records = len(self.recorder.inputs) or math.inf
@@ -423,45 +460,49 @@ class ProgramRun:
         }
         usage.keeps_files = bool(self.context.program_files())
         committed = {
-            place[0] for place, offset in self.view.group_offsets.items() if offset >= 0
+            partition[0] for partition, offset in self.view.group_offsets.items() if offset >= 0
         }
         usage.changelogs = [
             topic
             for topic in usage.written
             if topic not in committed
-            and (topic in usage.fetched or (is_own_topic(topic) and "changelog" in topic))
+            and (topic in usage.fetched or (is_internal_topic(topic) and "changelog" in topic))
         ]
-        if not self.supervisor.instances:
+        if not self.supervisor.instance_count:
             return []
-        tree = self.supervisor.first
+        tree = self.supervisor.oldest_instance
         usage.serves_requests = not self.recorder.inputs and tree.has_had_clients()
         # By the real clock, a program would look lighter on a busier machine, and get more runs.
-        usage.load = tree.processor_s() / max(self.clock.now(), 1e-3)
+        usage.load = tree.cpu_time_s() / max(self.clock.now(), 1e-3)
         urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))
         ports = [*self.context.ports, *(int(url.rpartition(":")[2]) for url in urls)]
         ports += [relay.port for relay in relays]
-        usage.servers = list(dict.fromkeys(tree.servers(ports)))
-        return [*dict.fromkeys(tree.files()), *usage.servers, *(each.name for each in relays)]
+        usage.servers = list(dict.fromkeys(tree.connected_servers(ports)))
+        return [
+            *dict.fromkeys(tree.written_file_names()),
+            *usage.servers,
+            *(relay.name for relay in relays),
+        ]
 
-    async def _last_reading(self) -> None:
+    async def _read_results_before_exit(self) -> None:
         """Read the results while the program runs, because it may serve them itself."""
         await self.results.close()
         if self._command is not None and (
-            self._command.failure or self.has_given_up or not self.progress.is_whole
+            self._command.failure or self.has_given_up or not self.progress.has_all_results
         ):
             await self.results.read()
             if self._command.failure is not None and not self.has_given_up:
                 raise self._command.failure
 
-    async def _reading_after_the_end(self, usage: KafkaUsage) -> None:
+    async def _read_results_after_exit(self, usage: KafkaUsage) -> None:
         baseline = self.plan.baseline
-        if self._command is not None and baseline is not None and self.progress.is_whole:
+        if self._command is not None and baseline is not None and self.progress.has_all_results:
             return
         await self.results.read()
         usage.in_memory = self._command is not None and self._command.failure is not None
 
 
-def _limit_s(context: RunContext, plan: RunPlan) -> float:
+def _run_time_limit_s(context: RunContext, plan: RunPlan) -> float:
     """Return the time for the work of a run, with the waits that the check itself adds.
 
     An episode waits for a step or a commit of the program in each of its four portions, and `finish`

@@ -8,7 +8,7 @@ import signal
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from minikafka.check.process.broker_view import BrokerView, Place
+from minikafka.check.process.broker_view import BrokerView, PartitionKey
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
 from minikafka.check.process.work_clock import WorkClock
@@ -40,7 +40,7 @@ class ProgramSupervisor:
     """Starts, signals and ends the instances of a program.
 
     Args:
-        places: the input partitions.
+        partitions: the input partitions.
         on_line: called with the descriptor and each line of the program's output.
 
     Attributes:
@@ -54,13 +54,13 @@ class ProgramSupervisor:
         context: RunContext,
         recorder: StepRecorder,
         view: BrokerView,
-        places: Sequence[Place],
+        partitions: Sequence[PartitionKey],
         on_line: Callable[[int, str], object] = lambda *_: None,
     ) -> None:
         self._context = context
         self._recorder = recorder
         self._view = view
-        self._places = places
+        self._partitions = partitions
         self._on_line = on_line
         self._instances: list[_Instance] = []
         self._lines: dict[int, deque[str]] = {fd: deque(maxlen=OUTPUT_LINES) for fd in (1, 2)}
@@ -70,24 +70,28 @@ class ProgramSupervisor:
         self.exits: list[int] = []
 
     @property
-    def instances(self) -> int:
+    def instance_count(self) -> int:
         """The number of instances that have not been seen to end."""
         return len(self._instances)
 
     @property
-    def first(self) -> ProcessTree:
+    def oldest_instance(self) -> ProcessTree:
         """The processes of the oldest instance."""
         return self._instances[0].tree
 
     @property
     def is_ending(self) -> bool:
         """True if no instance runs, or if one has got a signal."""
-        return not self._instances or any(each.is_ended_by_check for each in self._instances)
+        return not self._instances or any(
+            instance.is_ended_by_check for instance in self._instances
+        )
 
     def output(self) -> list[str]:
         """Return the last lines of a stream with errors, stderr first, and those of the relays."""
         streams = [self._lines[2] or self._lines[1], self._lines[1]]
-        lines = next((each for each in streams if any(map(ERROR.search, each))), streams[0])
+        lines = next(
+            (stream for stream in streams if any(map(ERROR.search, stream))), streams[0]
+        )
         errors = dict.fromkeys(relay.error for relay in self._context.relays.values())
         return [*lines, *filter(None, errors)]
 
@@ -98,14 +102,16 @@ class ProgramSupervisor:
             CheckImpossible: the operating system cannot start it.
         """
         if not self._instances:
-            self._view.expect(self._context.cluster, self._places)
+            self._view.reset_for_new_process(self._context.cluster, self._partitions)
             if self._has_started:
-                self._recorder.started()
+                self._recorder.add_process_start()
         self._has_started = True
         self.started_s = self._recorder.now()
         self._view.note_activity()
-        number = max((each.number + 1 for each in self._instances), default=0)
-        instance = _Instance(self._context.program(number, self._add_line), number)
+        number = max((instance.number + 1 for instance in self._instances), default=0)
+        instance = _Instance(
+            self._context.create_program_instance(number, self._add_line), number
+        )
         self._instances.append(instance)
         await instance.tree.start()
 
@@ -117,7 +123,7 @@ class ProgramSupervisor:
     def kill(self, why: str = "") -> None:
         """Kill the program now. `why` completes the line of the story."""
         self._signal(ProcessTree.kill_program, WRAPPER_S)
-        self._recorder.ended("killed", why)
+        self._recorder.add_process_exit("killed", why)
 
     def terminate(self, delay_s: float = 0.0) -> None:
         """Send SIGTERM, and SIGKILL if the program does not end in time.
@@ -127,24 +133,26 @@ class ProgramSupervisor:
         """
         if not self.is_ending:
             self._signal(ProcessTree.ask_to_end, delay_s + GRACE_S)
-            self._recorder.signalled()
+            self._recorder.add_sigterm()
 
     def _signal(self, send: Callable[[ProcessTree], None], grace_s: float) -> None:
-        for each in self._instances:
-            self._find(each)
-            send(each.tree)
-            each.is_ended_by_check = True
-            each.kill_at_s = min(each.kill_at_s, self.clock.now() + grace_s)
+        for instance in self._instances:
+            self._find_program_process(instance)
+            send(instance.tree)
+            instance.is_ended_by_check = True
+            instance.kill_at_s = min(instance.kill_at_s, self.clock.now() + grace_s)
 
-    def _find(self, instance: _Instance) -> None:
+    def _find_program_process(self, instance: _Instance) -> None:
         instance.find_at_s = self.clock.now() + FIND_S
         if not instance.tree.is_program_found and self._view.connected_s is not None:
             instance.tree.find_program(self._context.ports)
 
     def _poll_clock(self) -> None:
-        self.clock.poll(number for each in self._instances for number in each.tree.family.known)
+        self.clock.poll(
+            number for instance in self._instances for number in instance.tree.family.known
+        )
 
-    async def until_ended(self, seconds: float = math.inf) -> bool:
+    async def wait_until_exited(self, seconds: float = math.inf) -> bool:
         """Wait until no instance runs, without starting one; return False if the time is over."""
         end_s = self.clock.now() + seconds
         while self._instances and self.clock.now() < end_s:
@@ -155,30 +163,30 @@ class ProgramSupervisor:
     async def reap(self) -> None:
         """Remove the instances that have ended; to be called often."""
         self._poll_clock()
-        for each in tuple(self._instances):
-            if not self._has_ended(each):
+        for instance in tuple(self._instances):
+            if not self._has_ended(instance):
                 continue
-            code = each.tree.exit_code
-            await each.tree.kill()
-            self._instances.remove(each)
+            code = instance.tree.exit_code
+            await instance.tree.kill()
+            self._instances.remove(instance)
             how = "its process is gone" if code is None else f"exit code {code}"
             if self._instances:
                 self._recorder.add("event", text=f"one of two instances ended: {how}")
-            elif each.is_ended_by_check and code in (None, -signal.SIGTERM):
-                self._recorder.ended("killed")
+            elif instance.is_ended_by_check and code in (None, -signal.SIGTERM):
+                self._recorder.add_process_exit("killed")
             else:
                 # A JVM exits with this code when its shutdown hooks have run.
-                is_orderly = each.is_ended_by_check and code == 128 + signal.SIGTERM
-                self._recorder.ended("stopped", how, clean=code == 0 or is_orderly)
-            if not self._instances and not each.is_ended_by_check:
+                is_orderly = instance.is_ended_by_check and code == 128 + signal.SIGTERM
+                self._recorder.add_process_exit("stopped", how, clean=code == 0 or is_orderly)
+            if not self._instances and not instance.is_ended_by_check:
                 self.exits.append(1 if code is None else code)
-            await self.expire()
+            await self.expire_sessions()
 
     def _has_ended(self, instance: _Instance) -> bool:
         tree = instance.tree
         now_s = self.clock.now()
         if now_s > instance.find_at_s and self._view.located:
-            self._find(instance)
+            self._find_program_process(instance)
         if tree.is_program_found and not tree.has_program_ended:
             return now_s > instance.kill_at_s
         if tree.has_program_ended:
@@ -188,7 +196,7 @@ class ProgramSupervisor:
         # A wrapper can end at once, and leave the program in the background.
         return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.family.processes()
 
-    async def expire(self, *, connected: bool = False) -> None:
+    async def expire_sessions(self, *, connected: bool = False) -> None:
         """End the sessions and the transactions of clients that are gone.
 
         Args:
@@ -200,7 +208,7 @@ class ProgramSupervisor:
                 node.broker.groups.connected.clear()
         await self._context.cluster.clock.advance(self._view.timeout_s)
 
-    async def end(self, *, in_order: bool = False) -> None:
+    async def stop_all(self, *, in_order: bool = False) -> None:
         """End all instances, and wait for their end. This is no step of the run.
 
         Args:
@@ -213,7 +221,7 @@ class ProgramSupervisor:
                 self._poll_clock()
         instances = self._instances
         self._instances = []
-        for each in instances:
-            each.tree.family.kill()
-        for each in instances:
-            await each.tree.kill()
+        for instance in instances:
+            instance.tree.family.kill()
+        for instance in instances:
+            await instance.tree.kill()

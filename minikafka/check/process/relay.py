@@ -11,8 +11,8 @@ from contextlib import closing, suppress
 from functools import partial
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.process.error_replies import ErrorReplies, protocol_of
-from minikafka.check.process.program_engines import end_tasks, gather_all
+from minikafka.check.process.error_replies import ErrorReplies, detect_protocol
+from minikafka.check.process.program_engines import cancel_and_wait, gather_all
 from minikafka.check.process.sinks import Action, GatedSink
 
 CHUNK_BYTES = 1 << 16
@@ -62,7 +62,7 @@ class Relay(GatedSink):
         """Close the ports and all connections."""
         for server in self._servers:
             server.close()
-        await end_tasks(self._connections)
+        await cancel_and_wait(self._connections)
 
     def _accept(
         self, is_program: bool, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
@@ -79,7 +79,7 @@ class Relay(GatedSink):
         if (
             is_program
             and gate
-            and gate.has_met()
+            and gate.has_fired()
             and gate.upcoming == "down"
             and not gate.is_open
         ):
@@ -114,17 +114,17 @@ class Relay(GatedSink):
             self._armed_gate = gate
         if gate is None:
             return "pass"
-        is_lasting = gate.has_met() and gate.upcoming in ("hold", "delay", "down")
+        is_lasting = gate.has_fired() and gate.upcoming in ("hold", "delay", "down")
         follows_record = gate.counts_round_trips and self._armed_gate is gate
         if self._has_seen_ids and not (has_record or follows_record or is_lasting):
             return "pass"
         if gate.upcoming == "error" and not gate.skip and not gate.is_open:
-            if protocol is None or protocol.spoil(data) is None:
+            if protocol is None or protocol.make_request_fail(data) is None:
                 return "pass"
             gate.recorder.add(
                 "failed", text=f"{self.name} answered a write with {protocol.error}"
             )
-        return await self.admit(has_left)
+        return await self.admit_write(has_left)
 
 
 class _ProgramConnection:
@@ -149,21 +149,21 @@ class _ProgramConnection:
         while data := await self._client.read(CHUNK_BYTES):
             count += 1
             if protocol is None and count <= GREETINGS_MAX:
-                protocol = protocol_of(data)
+                protocol = detect_protocol(data)
             action = await self._relay.action_for(data, protocol, self._client.at_eof)
             if action == "error" and protocol is not None:
                 self._failed_with = protocol
                 if protocol.own_reply:
-                    await self._answer(protocol.own_reply)
+                    await self._reply_instead_of_server(protocol.own_reply)
                     return
-                data = protocol.spoil(data) or data
+                data = protocol.make_request_fail(data) or data
             elif action != "pass":
                 raise ConnectionAbortedError
             self._to_server.write(data)
             await self._to_server.drain()
         self._to_server.write_eof()
 
-    async def _answer(self, reply: bytes) -> None:
+    async def _reply_instead_of_server(self, reply: bytes) -> None:
         """Answer in place of the server, which never gets the whole request."""
         self._to_server.transport.abort()
         self._to_client.write(reply)
@@ -174,7 +174,9 @@ class _ProgramConnection:
         while data := await server.read(CHUNK_BYTES):
             if not await self._relay.may_respond():
                 raise ConnectionAbortedError
-            self._to_client.write(self._failed_with.reword(data) if self._failed_with else data)
+            self._to_client.write(
+                self._failed_with.rewrite_error(data) if self._failed_with else data
+            )
             await self._to_client.drain()
         self._to_client.write_eof()
 

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 
 from minikafka.check.application_run import Position
-from minikafka.check.process.program_engines import end_tasks
+from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.process.program_feed import ProgramFeed
 from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
@@ -48,7 +48,7 @@ class RequestFeed(ProgramFeed):
         """Send no further request."""
         sending = self._sending
         self._sending = None
-        await end_tasks([sending] if sending else [])
+        await cancel_and_wait([sending] if sending else [])
 
     async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:
         was_busy = self.is_busy
@@ -59,12 +59,12 @@ class RequestFeed(ProgramFeed):
 
     async def _send_queued(self) -> None:
         while self._queue:
-            if await self._request(self._queue[0]):
+            if await self._send_request(self._queue[0]):
                 self._queue.popleft()
             else:
                 await asyncio.sleep(RETRY_S)
 
-    async def _request(self, record: InputRecord) -> bool:
+    async def _send_request(self, record: InputRecord) -> bool:
         """Send a record; return False if the program does not listen, so that nothing was sent."""
         import aiohttp  # most checks send no request
 
@@ -73,7 +73,7 @@ class RequestFeed(ProgramFeed):
         method, template = target
         number = int(record.name.rpartition("-")[2])
         url = from_template(template.encode(), number, record.name).decode()
-        url = expand(url, self._context.values_of(0))
+        url = expand(url, self._context.placeholder_values(0))
         headers = {
             name: (value or b"").decode(errors="replace") for name, value in record.headers
         }

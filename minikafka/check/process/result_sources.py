@@ -10,7 +10,7 @@ from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.process.run_context import RunContext
 from minikafka.check.process.sinks import GatedSink
-from minikafka.check.results import COMMAND, RECEIVER, AppResult, elements
+from minikafka.check.results import COMMAND, RECEIVER, AppResult, split_into_results
 from minikafka.check.step_recorder import StepRecorder
 
 if TYPE_CHECKING:
@@ -54,7 +54,7 @@ class CommandResults:
             if done.exit_code in _NOT_RUNNABLE:
                 raise self.failure
             return self._results
-        lines = elements("\n".join(done.lines))
+        lines = split_into_results("\n".join(done.lines))
         self._results = [
             AppResult(Position(COMMAND, -1, number), None, line)
             for number, line in enumerate(lines, 1)
@@ -111,11 +111,11 @@ class HttpReceiver(GatedSink):
             return web.Response(status=400)  # the program was killed
         key = f"{request.method} {request.path_qs}"
         sent = {}
-        for value in elements(body) or [""]:
+        for value in split_into_results(body) or [""]:
             result = AppResult(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
-            sent[recorder.send(RECEIVER, result)] = result
+            sent[recorder.add_sent_result(RECEIVER, result)] = result
         self.writes += 1
-        action = await self.admit(lambda: request.transport is None)
+        action = await self.admit_write(lambda: request.transport is None)
         if action in ("error", "down"):
             for number in sent:
                 recorder.add("refused", text="503", number=number)

@@ -102,12 +102,12 @@ async def run_context(
             tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
         )
         has_registry = bool(registry or options.schema)
-        found = RunContext(options, cluster, folder, number, has_registry=has_registry)
-        for relay in dict.fromkeys(found.relays.values()):
+        context = RunContext(options, cluster, folder, number, has_registry=has_registry)
+        for relay in dict.fromkeys(context.relays.values()):
             stack.push_async_callback(relay.stop)
             await relay.start()
-        stack.push_async_callback(found.close)
-        yield found
+        stack.push_async_callback(context.close)
+        yield context
 
 
 class RunContext:
@@ -134,7 +134,7 @@ class RunContext:
         self.options = options
         self.cluster = cluster
         addresses = cluster.bootstrap_servers.split(",")
-        self.ports = [int(each.rpartition(":")[2]) for each in addresses]
+        self.ports = [int(address.rpartition(":")[2]) for address in addresses]
         self.values = address_values(cluster.bootstrap_servers)
         self.values |= {"dir": folder, "run": number}
         self.registry: RegistryClient | None = None
@@ -150,7 +150,7 @@ class RunContext:
         self._has_begun = False
         self._prepared: set[Path] = set()
 
-    def values_of(self, instance: int | None) -> dict[str, str]:
+    def placeholder_values(self, instance: int | None) -> dict[str, str]:
         """Return the values of all placeholders for an instance, or for the user's commands."""
         values = {**self.values, "instance": str(instance or 0)}
         for name, relay in self.relays.items():
@@ -173,41 +173,43 @@ class RunContext:
             text = expand(read_user_file(path, "--file"), values, foreign=True)
             Path(values["dir"], path.name).write_text(text, "utf-8")
 
-    async def begin(self) -> None:
+    async def prepare(self) -> None:
         """Write the files of `--file`, and run `--before`.
 
         Raises:
             CheckImpossible: the command fails.
         """
         self._has_begun = True
-        self._write_files(self.values_of(0))
-        await self._run_option("before")
+        self._write_files(self.placeholder_values(0))
+        await self._run_hook_command("before")
         self._prepared = set(self.program_files())
 
     def program_files(self) -> list[Path]:
         """Return the files and folders in `{dir}` that are not from `--file` or `--before`."""
         return sorted(set(Path(self.values["dir"]).iterdir()) - self._prepared)
 
-    def program(self, instance: int, on_line: Callable[[int, str], object]) -> ProcessTree:
+    def create_program_instance(
+        self, instance: int, on_line: Callable[[int, str], object]
+    ) -> ProcessTree:
         """Return an instance of the program, counted from 0, for the caller to start."""
-        values = self.values_of(instance)
+        values = self.placeholder_values(instance)
         if len(self._free_ports) > 1:
             self._write_files(values)
-        command = [expand(each, values, foreign=True) for each in self.options.program]
-        return self._tree(command, values, on_line, may_detach=True)
+        command = [expand(word, values, foreign=True) for word in self.options.program]
+        return self._create_process_tree(command, values, on_line, may_detach=True)
 
     async def start_command(
         self, command: str, on_line: Callable[[int, str], object], may_detach: bool = True
     ) -> ProcessTree:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
-        values = self.values_of(None)
-        tree = self._tree(
+        values = self.placeholder_values(None)
+        tree = self._create_process_tree(
             expand(command, values, quote=quote_for_shell), values, on_line, may_detach
         )
         await tree.start()
         return tree
 
-    def _tree(
+    def _create_process_tree(
         self,
         command: Sequence[str] | str,
         values: Mapping[str, str],
@@ -271,7 +273,7 @@ class RunContext:
             )
         return CompletedCommand(code, list(lines[1]), list(lines[2]))
 
-    async def _run_option(self, option: str) -> None:
+    async def _run_hook_command(self, option: str) -> None:
         command = getattr(self.options, option)
         if command is not None:
             done = await self.run_command(option, command, keep=True)
@@ -286,7 +288,7 @@ class RunContext:
         has_failed = sys.exception() is not None
         try:
             if self._has_begun:
-                await self._run_option("after")
+                await self._run_hook_command("after")
         except CheckImpossible:
             if not has_failed:  # otherwise the first error is the one to show
                 raise

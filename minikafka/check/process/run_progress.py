@@ -11,12 +11,12 @@ from collections.abc import Sequence
 
 from minikafka.check.application_run import Position
 from minikafka.check.baseline import SOME_RESULT, Baseline
-from minikafka.check.input_records import record_names
+from minikafka.check.input_records import find_record_ids
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.run_results import RunResults
 from minikafka.check.process.work_clock import WorkClock
 from minikafka.check.result_fields import fingerprint
-from minikafka.check.results import LOGS, AppResult, is_own_topic
+from minikafka.check.results import LOGS, AppResult, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
 
 DONE_S = 0.15
@@ -76,9 +76,11 @@ class RunProgress:
     @property
     def quiet_s(self) -> float:
         """The time for which the program is known to have done nothing."""
-        return self._clock.at(self._results.read_s) - self._clock.at(self._view.active_s)
+        return self._clock.from_real_time(self._results.read_s) - self._clock.from_real_time(
+            self._view.active_s
+        )
 
-    def _inputs(self) -> dict[str, Position]:
+    def _inputs_needing_results(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
         recorder = self._recorder
         baseline = self._baseline
@@ -89,120 +91,131 @@ class RunProgress:
             if name not in recorder.aborted and (position[:2] in read or position.partition < 0)
         }
 
-    def _is_passed(self, position: Position) -> bool:
+    def _is_fetched_or_committed(self, position: Position) -> bool:
         fetched = self._view.positions.get(position[:2], 0)
         return fetched > position.offset or self._recorder.is_committed(position)
 
     @property
     def has_caught_up(self) -> bool:
         """True if the running process has fetched its input to the end."""
-        return all(map(self._is_passed, self._inputs().values()))
+        return all(map(self._is_fetched_or_committed, self._inputs_needing_results().values()))
 
     @property
     def is_committed(self) -> bool:
         """True if the offsets of all records are committed."""
-        return all(map(self._recorder.is_committed, self._inputs().values()))
+        return all(map(self._recorder.is_committed, self._inputs_needing_results().values()))
 
-    def unreached(self) -> str | None:
+    def first_unfinished_record(self) -> str | None:
         """Return the first record that the program has not finished, as far as its offsets show."""
         usage = self._recorder.usage if self._baseline is None else self._baseline.usage
         commits = usage.groups if self._baseline is None else usage.commits
-        is_finished = self._recorder.is_committed if commits else self._is_passed
+        is_finished = self._recorder.is_committed if commits else self._is_fetched_or_committed
         return next(
-            (name for name, each in self._inputs().items() if not is_finished(each)), None
+            (
+                name
+                for name, position in self._inputs_needing_results().items()
+                if not is_finished(position)
+            ),
+            None,
         )
 
-    def lacking(self) -> list[str]:
+    def records_lacking_results(self) -> list[str]:
         """Return the records that have too few results so far."""
-        return self._compared()[0]
+        return self._cached_comparison()[0]
 
-    def _compared(self) -> tuple[list[str], bool]:
+    def _cached_comparison(self) -> tuple[list[str], bool]:
         """Return the records that have too few results, and True if no value differs."""
         state = self._results.version, len(self._recorder.inputs)
         if state != self._lacking[0]:
-            self._lacking = state, *self._compare()
+            self._lacking = state, *self._compare_with_baseline()
         return self._lacking[1:]
 
-    def _compare(self) -> tuple[list[str], bool]:
+    def _compare_with_baseline(self) -> tuple[list[str], bool]:
         baseline = self._baseline
         results = self._results
         if baseline is None:
             inputs = self._recorder.inputs.values()
-            topics = list(dict.fromkeys(each.topic for each in inputs if each.partition >= 0))
-            found = {
+            topics = list(
+                dict.fromkeys(position.topic for position in inputs if position.partition >= 0)
+            )
+            finished = {
                 name
-                for each in results.counted
-                if each.place not in self._recorder.usage.fetched
-                for name in record_names(topics, each.text)
+                for result in results.counted
+                if result.sink not in self._recorder.usage.fetched
+                for name in find_record_ids(topics, result.text)
             }
-            names = [name for name in self._inputs() if name not in found]
+            names = [name for name in self._inputs_needing_results() if name not in finished]
             return names if self._recorder.inputs else [SOME_RESULT], True
-        lacking = baseline.lacking(results.results, self._inputs())
+        lacking = baseline.records_lacking_results(
+            results.results, self._inputs_needing_results()
+        )
         if self._is_shared:
             if lacking:
                 return lacking, False
             baseline = baseline.limited_to(self._recorder.inputs)
-        is_same = baseline.is_log or not baseline.differences(results.results)[0]
+        is_same = baseline.has_only_log_sinks or not baseline.differences(results.results)[0]
         return lacking, is_same and not baseline.changed_sums(results.results)[0]
 
     @property
-    def is_whole(self) -> bool:
+    def has_all_results(self) -> bool:
         """True if the program has nothing left to write."""
-        lacking, is_same = self._compared()
+        lacking, is_same = self._cached_comparison()
         return is_same and not lacking
 
     def has_new_values(self) -> bool:
         """Return True if a judged record has a result that no run without faults had."""
         baseline = self._baseline
-        if baseline is None or baseline.is_log:
+        if baseline is None or baseline.has_only_log_sinks:
             return False
         known = {fingerprint(result, baseline.ignored) for result in baseline.results}
-        judged = self._inputs().keys()
+        judged = self._inputs_needing_results().keys()
         return any(
             fingerprint(result, baseline.ignored) not in known
-            and judged & baseline.names(result)
-            for result in baseline.relevant(self._results.results)
+            and judged & baseline.record_ids_of(result)
+            for result in baseline.relevant_results(self._results.results)
         )
 
     @property
-    def is_unsure(self) -> bool:
+    def may_be_only_slow(self) -> bool:
         """True if results are missing, and the program does not show that it has gone on."""
-        lacking = self.lacking()
+        lacking = self.records_lacking_results()
         if SOME_RESULT in lacking:
-            return self.unreached() is not None
+            return self.first_unfinished_record() is not None
         return any(name in self.canaries for name in lacking)
 
-    def quiet_max_s(self) -> float:
+    def idle_timeout_s(self) -> float:
         """Return the time of silence after which the run ends."""
-        limit_s = self._usual_quiet_max_s()
-        if self.is_whole and self.has_caught_up:
+        limit_s = self._base_idle_timeout_s()
+        if self.has_all_results and self.has_caught_up:
             return limit_s
-        return max(limit_s, self._late_s, self.unfinished_s * bool(self.forwarded()))
+        if self.uncommitted_forwarded_records():
+            limit_s = max(limit_s, self.unfinished_work_wait_s)
+        return max(limit_s, self._late_s)
 
     @property
-    def unfinished_s(self) -> float:
+    def unfinished_work_wait_s(self) -> float:
         """The time for which the run waits for work that the program shows to be unfinished."""
         return self._late_s or UNFINISHED_SHARE * self._timeout_s
 
-    def forwarded(self) -> list[AppResult]:
+    def uncommitted_forwarded_records(self) -> list[AppResult]:
         """Return the records that the program wrote, and that one of its groups has yet to commit."""
         offsets = self._view.group_offsets
         return [
-            each
-            for each in self._results.results
-            if offsets.get(each.position[:2], math.inf) <= each.position.offset
+            result
+            for result in self._results.results
+            if offsets.get(result.position[:2], math.inf) <= result.position.offset
             and max(offsets.values()) >= 0  # a program that never commits shows nothing
-            and not is_own_topic(each.place)
+            and not is_internal_topic(result.sink)
         ]
 
-    def _usual_quiet_max_s(self) -> float:
+    def _base_idle_timeout_s(self) -> float:
         """Return the wait, with margins: a step or a timer can be slower than without faults."""
         baseline = self._baseline
         if baseline is None:
-            return max(self._first_quiet_max_s(), 2 * self._results.step_s)
+            return max(self._first_run_idle_timeout_s(), 2 * self._results.step_s)
         usage = baseline.usage
         step_s = baseline.usage.step_s
-        lacking, is_same = self._compared()
+        lacking, is_same = self._cached_comparison()
         long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
         if not self.has_caught_up:
             return long_s
@@ -211,36 +224,44 @@ class RunProgress:
         # A program that reads topics of its own has steps that its input does not show.
         if usage.read or not self._recorder.inputs:
             return long_s
-        if not lacking or (SOME_RESULT in lacking and self.unreached() is None):
+        if not lacking or (SOME_RESULT in lacking and self.first_unfinished_record() is None):
             return max(UNKNOWN_S, 2 * step_s)
-        return max(SETTLE_S, 2 * step_s) if self._has_gone_on(lacking, baseline) else long_s
+        return (
+            max(SETTLE_S, 2 * step_s)
+            if self._has_moved_past_missing_records(lacking, baseline)
+            else long_s
+        )
 
-    def _has_gone_on(self, lacking: Sequence[str], baseline: Baseline) -> bool:
+    def _has_moved_past_missing_records(
+        self, lacking: Sequence[str], baseline: Baseline
+    ) -> bool:
         """Return True if later records have results, and no running process has a lacking one."""
         inputs = self._recorder.inputs
-        proven = [n for n in self.canaries if baseline.short_place(n, {}) is not None]
+        proven = [n for n in self.canaries if baseline.sink_lacking_results(n, {}) is not None]
         return bool(proven) and not any(
             name == SOME_RESULT or name in proven or inputs[name] in self._view.received
             for name in lacking
         )
 
-    def _first_quiet_max_s(self) -> float:
+    def _first_run_idle_timeout_s(self) -> float:
         """Return the limit of silence for the run that shows what the program does."""
         counted = self._results.counted
-        is_finished = self.has_caught_up and self.unreached() is None
+        is_finished = self.has_caught_up and self.first_unfinished_record() is None
         usage = self._recorder.usage
         if (
             usage.groups
             and not is_finished
-            and self.lacking()
+            and self.records_lacking_results()
             and (usage.commits or not counted)
         ):
-            return max(LONG_S, self.unfinished_s)  # it may write and commit in rare batches
+            return max(
+                LONG_S, self.unfinished_work_wait_s
+            )  # it may write and commit in rare batches
         if not counted or not self.has_caught_up:
             limit_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
             # A program that has committed all its input is less likely to write more.
             return limit_s / 2 if self._recorder.inputs and self.is_committed else limit_s
-        if not is_finished and (usage.commit_s is None or self.lacking()):
+        if not is_finished and (usage.commit_s is None or self.records_lacking_results()):
             return LONG_S
-        only_lines = all(each.place in LOGS.values() for each in counted)
-        return UNKNOWN_S if self.lacking() or only_lines else 2 * SHORT_S
+        only_lines = all(result.sink in LOGS.values() for result in counted)
+        return UNKNOWN_S if self.records_lacking_results() or only_lines else 2 * SHORT_S

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from minikafka.check.baseline import Baseline
-from minikafka.check.input_records import record_names
+from minikafka.check.input_records import find_record_ids
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.result_fields import fingerprint
-from minikafka.check.results import COMMAND, LOGS, AppResult, ResultSource, is_own_topic
+from minikafka.check.results import COMMAND, LOGS, AppResult, ResultSource, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
 
 PAUSE_S = 0.08
@@ -92,10 +92,10 @@ class RunResults:
         """Read all sources now."""
         async with self._lock:
             began_s = self._recorder.now()
-            results = [each for source in self._sources for each in await source.read()]
-            rows = {each.value for each in results if each.place == COMMAND}
+            results = [result for source in self._sources for result in await source.read()]
+            rows = {result.value for result in results if result.sink == COMMAND}
             self.overwrites |= any(
-                e.place == COMMAND and e.value not in rows for e in self.results
+                old.sink == COMMAND and old.value not in rows for old in self.results
             )
             if results != self.results:
                 self.results = results
@@ -106,11 +106,13 @@ class RunResults:
             self._due_s = now_s + max(PAUSE_S, PAUSE_FACTOR * min(now_s - began_s, 1.0))
 
     def _note_change(self) -> None:
-        self.counted = self._counted()
+        self.counted = self._results_showing_progress()
         # A log can repeat a line, such as a status, with another time.
         is_exact = self._baseline is not None and self._baseline.compare == "ids"
-        rest = [each for each in self.counted if is_exact or each.place not in LOGS.values()]
-        state = len(rest), frozenset(fingerprint(each, ()) for each in self.counted)
+        rest = [
+            result for result in self.counted if is_exact or result.sink not in LOGS.values()
+        ]
+        state = len(rest), frozenset(fingerprint(result, ()) for result in self.counted)
         if state != self._state:
             now_s = self._recorder.now()
             if self.delivered_s:
@@ -121,16 +123,16 @@ class RunResults:
             self.changes.append((self.read_s, now_s))
             self._view.note_activity()
 
-    def _counted(self) -> list[AppResult]:
+    def _results_showing_progress(self) -> list[AppResult]:
         baseline = self._baseline
         if baseline is not None:
             passed_on = (*baseline.dead_letter_topics, *baseline.intermediate_topics)
-            return baseline.relevant(self.results) + [
-                each for each in self.results if each.place in passed_on
+            return baseline.relevant_results(self.results) + [
+                result for result in self.results if result.sink in passed_on
             ]
-        results = [each for each in self.results if not is_own_topic(each.place)]
-        named = [each for each in results if record_names(self._topics, each.text)]
-        stored = [each for each in results if each.place not in LOGS.values()]
-        if any(each.place not in LOGS.values() for each in named) or (named and not stored):
+        results = [result for result in self.results if not is_internal_topic(result.sink)]
+        named = [result for result in results if find_record_ids(self._topics, result.text)]
+        stored = [result for result in results if result.sink not in LOGS.values()]
+        if any(result.sink not in LOGS.values() for result in named) or (named and not stored):
             return named
-        return stored or [each for each in results if each.place == self._log]
+        return stored or [result for result in results if result.sink == self._log]

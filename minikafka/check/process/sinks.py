@@ -64,7 +64,7 @@ class WriteGate:
         """True if the fault is over."""
         return self._opened.is_set()
 
-    def has_met(self) -> bool:
+    def has_fired(self) -> bool:
         """Return True once a write has been disturbed."""
         return self.count > 0
 
@@ -81,7 +81,8 @@ class WriteGate:
             self.recorder.add("event", text=self.announcement)
         if action != "pass":
             self.count += 1
-            self.recorder.disturbed_writes += action != "down"
+            if action != "down":
+                self.recorder.disturbed_writes += 1
         return action
 
     def open(self, *, discard: bool = False) -> None:
@@ -92,7 +93,7 @@ class WriteGate:
             for callback in self.on_open:
                 callback()
 
-    async def until_open(self) -> None:
+    async def wait_until_open(self) -> None:
         """Wait for the end of the fault."""
         await self._opened.wait()
 
@@ -107,7 +108,7 @@ class Sink:
     def __init__(self, name: str) -> None:
         self.name = name
 
-    def apply(self, gate: WriteGate) -> AbstractContextManager[None]:
+    def apply_gate(self, gate: WriteGate) -> AbstractContextManager[None]:
         """Send the writes through a gate, which opens at the end of the block at the latest."""
         raise NotImplementedError
 
@@ -140,7 +141,7 @@ class TopicSink(Sink):
         self.topic = topic
 
     @contextmanager
-    def apply(self, gate: WriteGate) -> Iterator[None]:
+    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
         """Add a fault rule for each action."""
         chosen: Action = "pass"
         faults: list[ActiveFault] = []
@@ -181,8 +182,8 @@ class GatedSink(Sink):
         self.writes = 0
 
     @contextmanager
-    def apply(self, gate: WriteGate) -> Iterator[None]:
-        """Let `admit` and `may_respond` follow the gate."""
+    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
+        """Let `admit_write` and `may_respond` follow the gate."""
         self._gate = gate
         try:
             yield
@@ -191,7 +192,7 @@ class GatedSink(Sink):
             self._results_before = None
             gate.open()
 
-    async def admit(self, has_left: Callable[[], bool]) -> Action:
+    async def admit_write(self, has_left: Callable[[], bool]) -> Action:
         """Return `pass`, `error`, `cut` or `down` for a write, after any time for which it is held.
 
         Args:
@@ -213,7 +214,7 @@ class GatedSink(Sink):
             gate.recorder.add("failed", text=f"{self.name} went down")
         elif action in ("hold", "delay"):
             ends = gate.recorder.ends
-            await gate.until_open()
+            await gate.wait_until_open()
             if gate.recorder.ends > ends:
                 return "cut"
             if has_left():
@@ -224,12 +225,12 @@ class GatedSink(Sink):
     async def may_respond(self) -> bool:
         """Return False if a response must be lost, because it confirms a stored write."""
         gate = self._gate
-        if gate is not None and gate.has_met() and gate.upcoming == "hold-response":
-            await gate.until_open()
+        if gate is not None and gate.has_fired() and gate.upcoming == "hold-response":
+            await gate.wait_until_open()
         before = self._results_before
-        if gate is None or gate.read_results is None or before is None or gate.has_met():
+        if gate is None or gate.read_results is None or before is None or gate.has_fired():
             return True
-        if await gate.read_results() == before or gate.has_met() or gate.is_open:
+        if await gate.read_results() == before or gate.has_fired() or gate.is_open:
             return True
         gate.next_action()
         gate.recorder.add(

@@ -38,7 +38,8 @@ class SqliteSink(Sink):
                 with suppress(OSError):
                     if path.is_file() and not path.is_symlink():
                         with path.open("rb") as file:
-                            files += [path] if file.read(len(_MAGIC)) == _MAGIC else []
+                            if file.read(len(_MAGIC)) == _MAGIC:
+                                files.append(path)
         return sorted(files)
 
     def contents(self) -> str:
@@ -50,7 +51,7 @@ class SqliteSink(Sink):
         return "\n".join(lines)
 
     @contextmanager
-    def apply(self, gate: WriteGate) -> Iterator[None]:
+    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
         """Take the write locks, which block no reader, until the gate opens.
 
         A write waits for a lock, and fails when the program's busy timeout ends.
@@ -78,26 +79,26 @@ class SqliteSink(Sink):
         while self._locked:
             self._locked.pop().close()
 
-    def let_one_pass(self) -> bool:
+    def allow_one_transaction(self) -> bool:
         """Open the locks for one transaction; return True if the program wrote one.
 
         This blocks the event loop, because the next transaction may begin within microseconds.
         """
         has_passed = False
         for database in self._locked:
-            before = _version(database)
+            before = _data_version(database)
             end_s = time.monotonic() + WRITER_SLEEP_S
-            while _version(database) == before and time.monotonic() < end_s:
+            while _data_version(database) == before and time.monotonic() < end_s:
                 database.rollback()
                 time.sleep(0.0002)
                 while not database.in_transaction and time.monotonic() < end_s + WRITER_SLEEP_S:
                     with suppress(sqlite3.OperationalError):
                         database.execute("BEGIN IMMEDIATE")
-            has_passed |= _version(database) != before
+            has_passed |= _data_version(database) != before
         return has_passed
 
 
-def _version(database: sqlite3.Connection) -> object:
+def _data_version(database: sqlite3.Connection) -> object:
     """Return a value that changes with each commit of the program; None without the lock."""
     return (
         database.execute("PRAGMA data_version").fetchone() if database.in_transaction else None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from minikafka.check.check_impossible import CheckImpossible, error_fix
+from minikafka.check.check_impossible import CheckImpossible, suggest_error_fix
 from minikafka.check.process.broker_view import BrokerView
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_context import ADDRESS, RunContext
@@ -29,16 +29,18 @@ def crash_error(
     if view.unserved:
         why = f"{ended}: {view.unserved}"
     elif has_input:
-        why = f"{ended} on its input, also after a restart: {error_fix(output)}"
+        why = f"{ended} on its input, also after a restart: {suggest_error_fix(output)}"
     elif any(map(_PORT_IN_USE.search, output)):
         why = f"{ended}, because its port is in use: give it {{free_port}}, or add --jobs 1"
-    elif view.connected_s is None and output and not _other_address(context, output):
+    elif (
+        view.connected_s is None and output and not _unreachable_broker_address(context, output)
+    ):
         why = (
             f"{ended} before it read a record, and without connecting to a broker: correct the error "
             "in its last output. Settings such as {address} go into --env, --file or an argument"
         )
     elif view.connected_s is None:
-        why = f"{ended} before it read a record: {_address_fix(context, output)}"
+        why = f"{ended} before it read a record: {_suggest_address_fix(context, output)}"
     elif supervisor.exits[-1]:
         why = (
             f"{ended} before it read a record: correct the error in its last output; "
@@ -49,7 +51,7 @@ def crash_error(
     return CheckImpossible(why, output)
 
 
-def not_started(
+def start_timeout_error(
     context: RunContext, supervisor: ProgramSupervisor, view: BrokerView
 ) -> CheckImpossible | None:
     """Return the error for a program that fetches no input yet, if its time is over."""
@@ -63,8 +65,12 @@ def not_started(
     # If the requests show a likely mistake, the user need not wait for the whole limit.
     if view.unserved and waited_s > limit_s / 4:
         why = f"has not read its input: {view.unserved}"
-    elif not is_connected and waited_s > WRONG_ADDRESS_S and _other_address(context, output):
-        why = f"has not connected: {_address_fix(context, output)}"
+    elif (
+        not is_connected
+        and waited_s > WRONG_ADDRESS_S
+        and _unreachable_broker_address(context, output)
+    ):
+        why = f"has not connected: {_suggest_address_fix(context, output)}"
     elif others and context.options.topic and waited_s > limit_s / 4:
         why = f"reads {format_list(dict.fromkeys(others))}, but not its input: correct --topic"
     elif waited_s <= limit_s:
@@ -72,21 +78,21 @@ def not_started(
     elif is_connected:
         why = f"connected, but has not read its input within {limit_s:g} s: correct --topic; {slow}"
     else:
-        why = f"has not connected within {limit_s:g} s: {_address_fix(context, output)}; {slow}"
+        why = f"has not connected within {limit_s:g} s: {_suggest_address_fix(context, output)}; {slow}"
     return CheckImpossible(f"the program {why}", output)
 
 
-def _other_address(context: RunContext, output: list[str]) -> str | None:
+def _unreachable_broker_address(context: RunContext, output: list[str]) -> str | None:
     """Return an address of Kafka that the program reports it cannot reach."""
     for line in filter(_CONNECT_ERROR.search, output):
-        found = _OTHER_ADDRESS.search(line)
-        if found is not None and int(found[2]) not in context.ports:
-            return f"{found[1]}:{found[2]}"
+        match = _OTHER_ADDRESS.search(line)
+        if match is not None and int(match[2]) not in context.ports:
+            return f"{match[1]}:{match[2]}"
     return None
 
 
-def _address_fix(context: RunContext, output: list[str]) -> str:
-    other = _other_address(context, output)
+def _suggest_address_fix(context: RunContext, output: list[str]) -> str:
+    other = _unreachable_broker_address(context, output)
     fixed = (
         f"it tries {other}, so add --address {other}"
         if other

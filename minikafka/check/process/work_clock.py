@@ -41,7 +41,8 @@ class WorkClock:
         """Account for the time since the last call."""
         now_s = self._real_now()
         self._delay_s += max(0.0, now_s - self._polled_s - SAMPLE_INTERVAL_S)
-        self._polled_s, interval_s = now_s, now_s - self._real_times[-1]
+        self._polled_s = now_s
+        interval_s = now_s - self._real_times[-1]
         if interval_s < SAMPLE_INTERVAL_S:
             return
         waits = self._waits_of(process_ids)
@@ -52,7 +53,7 @@ class WorkClock:
         self._real_times.append(now_s)
         self._work_times.append(self._work_times[-1] + interval_s - stall_s)
 
-    def at(self, real_s: float) -> float:
+    def from_real_time(self, real_s: float) -> float:
         """Return the reading of this clock at a real time. It advances only with `poll`."""
         later = bisect_right(self._real_times, real_s)
         if later == len(self._real_times):
@@ -67,4 +68,4 @@ class WorkClock:
 
     def since(self, real_s: float) -> float:
         """Return the seconds of this clock that have passed since a real time."""
-        return self.now() - self.at(real_s)
+        return self.now() - self.from_real_time(real_s)

@@ -14,14 +14,14 @@ from msgspec import structs
 
 from minikafka.check.anomaly_cause import SETTINGS_AGAINST, is_related
 from minikafka.check.baseline import Baseline
-from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, CheckOptions
 from minikafka.check.findings import Finding, RunOutcome, TriedCure
-from minikafka.check.input_records import CheckInput, input_of, input_sources
-from minikafka.check.input_schemas import encoded_input
+from minikafka.check.input_records import CheckInput, build_input, input_sources
+from minikafka.check.input_schemas import encode_input
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.verdict import Drive, JudgedRun, Progress, Verdict, verdict_of
+from minikafka.check.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.core.base.extras import install_advice
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
@@ -52,7 +52,7 @@ class ApplicationCheck:
         if not self._runs:
             return None
         remarks = [*self._baseline.remarks, *self._broken]
-        return verdict_of(self._options, self._baseline.basis, self._runs, remarks, {})
+        return build_verdict(self._options, self._baseline.basis, self._runs, remarks, {})
 
     def run(self) -> Verdict:
         """Run seeds until no new causes appear, then try settings against each finding.
@@ -70,7 +70,7 @@ class ApplicationCheck:
             self._progress.advance("without faults", 0)
             given = self._setup["input"] = self._build_input()
             calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
-            self._baseline = baseline_of(options, list(given.topics), calm)
+            self._baseline = derive_baseline(options, list(given.topics), calm)
             self._setup["baseline"] = self._baseline
             self._run_seeds()
             verdict = self.verdict_so_far()
@@ -124,8 +124,8 @@ class ApplicationCheck:
                 raise CheckImpossible(
                     "the application reads no topic as a group: name its input topics with --topic"
                 )
-        plain = input_of(options, sources, topics)
-        return self._drive(encoded_input(options, plain)) if options.schema else plain
+        plain = build_input(options, sources, topics)
+        return self._drive(encode_input(options, plain)) if options.schema else plain
 
     def _run_seeds(self) -> None:
         """Store the faults and findings of each seed, or the reason why it has no verdict."""

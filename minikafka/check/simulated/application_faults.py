@@ -65,7 +65,7 @@ class ApplicationFaults:
         self._recorder = recorder
         self._process = process
         self._calls = calls
-        self._outputs = baseline.outputs
+        self._outputs = baseline.output_topics
         self._records = records
         self._last_replica = last_replica
         self._draws = Random(f"{simulation.seed}:application")  # noqa: S311 - reproducible
@@ -101,7 +101,7 @@ class ApplicationFaults:
     async def _wait_for_steps(self, kind: StepKind, count: int) -> None:
         """Wait until the application has made `count` more steps of a kind."""
         reached = asyncio.Event()
-        with self._recorder.at_step(kind, reached.set, count):
+        with self._recorder.trigger_at_step(kind, reached.set, count):
             await reached.wait()
 
     async def _maybe_delay_fault(self) -> None:

@@ -93,6 +93,6 @@ class ApplicationFeed:
         )
         position = Position(stored.topic, stored.partition, stored.offset)
         if self._judged:
-            self._recorder.stored(record.name, position, self._broker(*position[:2]))
+            self._recorder.add_input_record(record.name, position, self._broker(*position[:2]))
         await asyncio.sleep(self._simulation.rng.uniform(0, GAP_S_MAX))
         return record.name

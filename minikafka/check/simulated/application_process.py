@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from signal import SIGTERM
 from typing import Any
 
-from minikafka.check.process.program_engines import end_tasks
+from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.engine.hosts import Host, Incarnation
 
@@ -44,14 +44,14 @@ class ApplicationProcess:
         if self._working is None:
             self._working = self._host.start(self._run)
         elif not self._host.up:
-            self._recorder.started()
+            self._recorder.add_process_start()
             self._working = self._host.restart()
 
     def kill(self) -> None:
         """End the process at once; no effect if it does not run."""
         if self._host.up:
             self._host.crash()
-            self._recorder.ended("killed")
+            self._recorder.add_process_exit("killed")
 
     def stop(self) -> None:
         """Send SIGTERM, and SIGKILL if the process has not ended in time.
@@ -61,7 +61,7 @@ class ApplicationProcess:
         """
         if not self._host.up or self._working is None:
             return
-        self._recorder.signalled()
+        self._recorder.add_sigterm()
         if not self._host.signal(SIGTERM):
             self._working.cancel()
         self._host.network.loop.call_later(
@@ -92,7 +92,7 @@ class ApplicationProcess:
             if name not in reason:
                 reason = f"{name}: {reason}".rstrip(": ")
         tasks = self._host.incarnation.pending_tasks()
-        await end_tasks([task for task in tasks if task is not asyncio.current_task()])
+        await cancel_and_wait([task for task in tasks if task is not asyncio.current_task()])
         self._exit_reason = reason
         self._ended.set()
 
@@ -103,6 +103,6 @@ class ApplicationProcess:
             self._ended.clear()
             if self._host.up:
                 self._host.crash()
-                self._recorder.ended("stopped", self._exit_reason)
+                self._recorder.add_process_exit("stopped", self._exit_reason)
                 await asyncio.sleep(RESTART_S)
                 self.start()

@@ -23,8 +23,8 @@ from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import RunOutcome
-from minikafka.check.input_records import CheckInput, record_names
-from minikafka.check.input_schemas import register_all, with_schema_ids
+from minikafka.check.input_records import CheckInput, find_record_ids
+from minikafka.check.input_schemas import register_schemas, with_schema_ids
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import (
     LOGS,
@@ -34,7 +34,7 @@ from minikafka.check.results import (
     ResultSource,
     TopicResults,
 )
-from minikafka.check.run_findings import assigned_run, run_findings
+from minikafka.check.run_findings import assign_results_to_records, run_findings
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
 from minikafka.check.simulated.application_loading import (
@@ -193,7 +193,7 @@ def run_application(
     options = given.options
     baseline = given.baseline
     config = given.options.configs
-    outputs = list(options.output) if baseline is None else baseline.outputs
+    outputs = list(options.output) if baseline is None else baseline.output_topics
     may_fail = outputs and "power" in options.faults
     brokers_fail = Random(f"{seed}:brokers").random() < FAILING_BROKERS  # noqa: S311 - reproducible
     # Only a run in which brokers fail has a usage.
@@ -302,8 +302,8 @@ class _Trial:
         self._lines.append(line)
         result = self._logs[fd].add(line)
         baseline = self._baseline
-        if result is not None and baseline is not None and result.place in baseline.places:
-            self._recorder.send(result.place, result)
+        if result is not None and baseline is not None and result.sink in baseline.sinks:
+            self._recorder.add_sent_result(result.sink, result)
 
     async def run(self, simulation: Simulation) -> None:
         """Run the application until it has processed everything, or does nothing more."""
@@ -339,7 +339,7 @@ class _Trial:
             simulation, lambda: self._has_no_open_transactions(simulation), TRANSACTION_S
         )
         results = await self._read_results() if calm is None else calm
-        run = self.observed = await recorder.observed(results, self._decoder)
+        run = self.observed = await recorder.build_observed_run(results, self._decoder)
         run.before = before
         run.owners = owners
         run.unseen = self._calls.unretrieved_errors()
@@ -404,10 +404,13 @@ class _Trial:
 
         server = SchemaRegistryServer(simulation.cluster, host="registry", port=8081)
         await simulation.host("registry").spawn(server.start())
-        simulation.network.forwarded[host.ip, 8081] = simulation.host("registry").ip, 8081
+        simulation.network.forwarded[host.ip, 8081] = (
+            simulation.host("registry").ip,
+            8081,
+        )
         registry = RegistryClient(server.url)
         given = self._input
-        ids = await register_all(registry, given.schemas)
+        ids = await register_schemas(registry, given.schemas)
         self._decoder = ResultDecoder(registry)
         records, spare = (
             [with_schema_ids(record, ids) for record in source]
@@ -427,10 +430,10 @@ class _Trial:
                         self._calls.leaders[name, partition.index] = answer.broker.node_id
         elif answer.api_key == ApiKey.FETCH:
             for topic in answer.request.topics:
-                self._recorder.fetched_from(self._recorder.topic_of(topic))
+                self._recorder.note_fetched_topic(self._recorder.topic_of(topic))
         elif answer.api_key in OFFSET_APIS:
             response = to_response_object(answer.api_key, answer.version, answer.response)
-            self._recorder.offsets_answered(answer.api_key, answer.request, response)
+            self._recorder.add_offsets_response(answer.api_key, answer.request, response)
 
     def _is_ready_for_input(self) -> bool:
         """Return True if the group has its offsets, or a consumer without one has had time."""
@@ -480,7 +483,7 @@ class _Trial:
         recorder = self._recorder
         given = self._input
         results = await self._read_results()
-        named = [record_names(given.topics, result.text) for result in results]
+        named = [find_record_ids(given.topics, result.text) for result in results]
         if not (any(named) if self._baseline is None else self._baseline.compare == "ids"):
             return None
         if any(
@@ -502,7 +505,9 @@ class _Trial:
             for result in await self._read_results()
             if result not in results and result.position.partition >= 0
         ]
-        names = {name for result in later for name in record_names(given.topics, result.text)}
+        names = {
+            name for result in later for name in find_record_ids(given.topics, result.text)
+        }
         recorder.usage.ignores_copies = bool(names) and names.isdisjoint(
             record.name for record in copies
         )
@@ -536,14 +541,18 @@ class _Trial:
         judged = [name for name in recorder.inputs if name not in recorder.aborted]
         if baseline is None:
             with_results = {
-                n for result in results for n in record_names(self._input.topics, result.text)
+                n
+                for result in results
+                for n in find_record_ids(self._input.topics, result.text)
             }
             lacking = [name for name in judged if name not in with_results]
         else:
-            lacking = baseline.lacking(results, judged)
+            lacking = baseline.records_lacking_results(results, judged)
             if baseline.compare != "ids" and lacking:
                 return judged
-            judged = [name for name in judged if baseline.short_place(name, {}) is not None]
+            judged = [
+                name for name in judged if baseline.sink_lacking_results(name, {}) is not None
+            ]
         commits = baseline is None or baseline.usage.commits > 0
         return [
             name
@@ -590,7 +599,7 @@ class _Trial:
 
     def build_outcome(self, baseline: Baseline) -> RunOutcome:
         """Return the faults of the run, and its anomalies, each cause once."""
-        run = assigned_run(self.observed, baseline)
+        run = assign_results_to_records(self.observed, baseline)
         if self._brokers is not None:
             in_sync_min = {
                 name: int(settings.get("min.insync.replicas", 2))

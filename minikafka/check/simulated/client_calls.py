@@ -155,7 +155,7 @@ class ClientCalls:
     async def _intercept_commit(
         self, original: Any, client: Any, *offsets: Any, **options: Any
     ) -> Any:
-        self._recorder.commit_requested()
+        self._recorder.note_commit_request()
         try:
             return await original(client, *offsets, **options)
         finally:
@@ -163,7 +163,7 @@ class ClientCalls:
 
     def _intercept_seek(self, original: Any, client: Any, partition: Any, offset: int) -> None:
         original(client, partition, offset)
-        self._recorder.sought(partition.topic, partition.partition, offset)
+        self._recorder.add_seek(partition.topic, partition.partition, offset)
 
     async def _intercept_seek_to_beginning_or_end(
         self, original: Any, client: Any, *partitions: Any
@@ -172,7 +172,7 @@ class ClientCalls:
         for partition in partitions or sorted(client.assignment()):
             if result and partition in client.assignment():
                 offset = await client.position(partition)
-                self._recorder.sought(partition.topic, partition.partition, offset)
+                self._recorder.add_seek(partition.topic, partition.partition, offset)
         return result
 
     # --- producers ---------------------------------------------------------------------------
@@ -196,8 +196,8 @@ class ClientCalls:
     ) -> Any:
         future = await original(client, topic, value, key, *args, **options)
         record = SimpleNamespace(key=key, value=value, headers=options.get("headers") or ())
-        self._recorder.wrote_to(topic)
-        number = self._recorder.send(topic, record)
+        self._recorder.note_written_topic(topic)
+        number = self._recorder.add_sent_result(topic, record)
         self._futures[number] = future
         future.add_done_callback(lambda _: self._on_send_done(number))
         return future

@@ -7,7 +7,7 @@ from functools import partial
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause, cures_of
-from minikafka.check.application_anomalies import application_anomalies
+from minikafka.check.application_anomalies import find_anomalies
 from minikafka.check.application_run import (
     ApplicationRun,
     KafkaUsage,
@@ -30,7 +30,7 @@ def cause(
 ) -> object:
     """Return the cause of the only anomaly of a run with one record."""
     run = ApplicationRun(steps, {"order-1": ORDER}, outputs, usage=usage)
-    (anomaly,) = application_anomalies(run)
+    (anomaly,) = find_anomalies(run)
     return anomaly.cause
 
 
@@ -152,7 +152,7 @@ def test_loss_behind_a_finished_later_record_is_blamed_on_committing_the_highest
     steps = [RECEIVED, RunStep(1, "received", ("order-2",), later), commit, KILLED]
     inputs, usage = {"order-1": ORDER, "order-2": later}, of_process(commit_s=5)
     run = ApplicationRun(steps, inputs, {"order-2": results}, usage=usage)
-    assert application_anomalies(run)[0].cause is expected
+    assert find_anomalies(run)[0].cause is expected
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.application_anomalies import application_anomalies
+from minikafka.check.application_anomalies import find_anomalies
 from minikafka.check.application_run import (
     ApplicationRun,
     KafkaUsage,
@@ -37,7 +37,7 @@ def steps(*given: tuple[StepKind, object]) -> list[RunStep]:
 
 def causes(run: ApplicationRun) -> list[tuple[str, str, AnomalyCause]]:
     """Return what is found, without the commits."""
-    return [(each.name, each.record, each.cause) for each in application_anomalies(run)]
+    return [(each.name, each.record, each.cause) for each in find_anomalies(run)]
 
 
 RECEIVED = ("received", "order-1")
@@ -215,7 +215,7 @@ def test_results_stored_out_of_send_order_are_reported_as_reordered(
         RunStep(1, "acknowledged", ("order-2",), RESULT, number=numbers[1]),
     ]
     run = ApplicationRun(given, INPUTS, {"order-1": [OTHER], "order-2": [RESULT]})
-    assert [each.record for each in application_anomalies(run)] == found
+    assert [each.record for each in find_anomalies(run)] == found
 
 
 def test_what_happens_without_faults_is_no_anomaly() -> None:

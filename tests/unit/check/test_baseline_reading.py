@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from minikafka.check.application_run import Position, RunStep
 from minikafka.check.baseline import Baseline
-from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
@@ -31,7 +31,7 @@ def run(values: Iterable[str], place: str = "invoices", **more: Any) -> Observed
 
 def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
     """Return the baseline of a program."""
-    return baseline_of(CheckOptions(program=("worker",), **options), ["orders"], runs)
+    return derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], runs)
 
 
 def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
-from minikafka.check.checking import verdict_for
+from minikafka.check.checking import execute_check
 from minikafka.check.verdict import Verdict
 
 CODE = "print(f'{host}')"
@@ -27,7 +27,7 @@ def test_verdict_remarks_on_a_placeholder_replaced_in_inline_code() -> None:
         work.close()
         return Verdict(options, "basis", 1, remarks=["of a run"])
 
-    first, second = verdict_for(options, drive=drive).remarks
+    first, second = execute_check(options, drive=drive).remarks
     assert first.startswith(REMARK)
     assert second == "of a run"
 
@@ -36,6 +36,6 @@ def test_verdict_remarks_on_a_placeholder_replaced_in_inline_code() -> None:
 def test_error_mentions_the_replaced_placeholder_that_broke_the_program() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", "hosts = {host}"]})
     with pytest.raises(CheckImpossible) as caught:
-        verdict_for(options)
+        execute_check(options)
     assert any("SyntaxError" in line for line in caught.value.output)
     assert caught.value.output[-1].startswith(f"Remark: {REMARK}")

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.findings import Finding, finding_text, findings_summary, merged_findings
+from minikafka.check.findings import Finding, finding_text, findings_summary, merge_findings
 
 
 def found(seed: int, anomaly: str, record: str, *story: str, records: int = 1) -> Finding:
@@ -19,7 +19,7 @@ def test_same_cause_is_one_finding_with_the_shortest_story() -> None:
     """The worst anomaly comes first, however few records have it."""
     first = found(7, "lost", "order-1", "a", "b", records=2)
     repeated = found(7, "duplicated", "order-3", "c", records=9)
-    merged = merged_findings([repeated, first, found(5, "lost", "order-2", "d")])
+    merged = merge_findings([repeated, first, found(5, "lost", "order-2", "d")])
     assert [(each.anomaly, each.record, each.seed) for each in merged] == [
         ("lost", "order-2", 5),
         ("duplicated", "order-3", 7),
@@ -30,7 +30,7 @@ def test_same_cause_is_one_finding_with_the_shortest_story() -> None:
 
 def test_text_names_cause_cures_and_the_command_that_repeats_the_run() -> None:
     """The seed is that of the story."""
-    (finding,) = merged_findings([found(7, "stuck", "order-1", "a", "b")])
+    (finding,) = merge_findings([found(7, "stuck", "order-1", "a", "b")])
     assert finding_text(finding, "check 'my app' --seed 7").splitlines() == [
         "Never processed: order-1 (seed 7)",
         "a",

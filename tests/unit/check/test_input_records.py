@@ -11,7 +11,7 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
-from minikafka.check.input_records import input_of, input_sources, record_names
+from minikafka.check.input_records import build_input, find_record_ids, input_sources
 from minikafka.harness.input_sources import InputSource
 from minikafka.harness.record_reader import InputRecord
 
@@ -19,7 +19,7 @@ from minikafka.harness.record_reader import InputRecord
 def records(**given: Any) -> list[InputRecord]:
     """Return the input records for some options."""
     options = read_options("shop:main", {"topic": "orders", **given})
-    return input_of(options, input_sources(options), options.topics).records
+    return build_input(options, input_sources(options), options.topics).records
 
 
 @pytest.mark.parametrize(
@@ -34,7 +34,7 @@ def records(**given: Any) -> list[InputRecord]:
 def test_record_ids_are_matched_as_whole_words_in_any_case(
     text: str, names: tuple[str, ...]
 ) -> None:
-    assert record_names(["orders", "payments"], text) == names
+    assert find_record_ids(["orders", "payments"], text) == names
 
 
 def test_template_fills_value_key_and_headers() -> None:
@@ -100,7 +100,7 @@ def test_json_output_of_consume_is_read_with_all_record_fields(tmp_path: Path) -
 
 def test_uuid_placeholder_is_valid_unique_and_stable_across_runs() -> None:
     one, other = (
-        input_of(CheckOptions(), [InputSource(None, "{uuid}")], {"orders": 1}).records
+        build_input(CheckOptions(), [InputSource(None, "{uuid}")], {"orders": 1}).records
         for _ in range(2)
     )
     assert one == other
@@ -177,9 +177,9 @@ def test_rpk_and_kcat_dumps_are_read_as_records(tmp_path: Path, fields: str) -> 
 @pytest.mark.parametrize("spelling", [str, str.upper, lambda text: text.replace("-", "")])
 def test_uuid_identifies_its_record(spelling):
     options = CheckOptions(input=("{uuid}",))
-    record = input_of(options, input_sources(options), {"orders": 1}).records[6]
+    record = build_input(options, input_sources(options), {"orders": 1}).records[6]
     text = f"{spelling(record.value.decode())}|00000000-0000-4000-8000-000000000000"
-    assert record_names(["orders"], text) == ("order-7",)
+    assert find_record_ids(["orders"], text) == ("order-7",)
 
 
 @pytest.mark.parametrize(

@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position, RunStep
-from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.omissions import REASONS
-from minikafka.check.process.further_input import can_share_runs, with_further
+from minikafka.check.process.further_input import can_share_runs, extend_baseline
 from minikafka.check.results import COMMAND, STDOUT, AppResult
 from minikafka.check.run_findings import run_findings
 from tests.house.tree import ROOT
@@ -71,7 +71,7 @@ def baseline_for(columns, ids="each", order=NUMBERS[::-1], place="invoices", cop
         observed(rows_of(columns, ids, own, run, copies), own, place)
         for run, own in enumerate([NUMBERS, order])
     ]
-    return baseline_of(
+    return derive_baseline(
         CheckOptions(program=("worker",), results=OPTIONS[place]), ["orders"], runs
     )
 
@@ -127,7 +127,7 @@ def test_counter_that_skips_values_and_ends_too_high_has_counted_twice():
     def counter(values):
         return observed({"shop": "north", "count": value} for value in values)
 
-    baseline = baseline_of(CheckOptions(), ["orders"], [counter(NUMBERS)] * 2)
+    baseline = derive_baseline(CheckOptions(), ["orders"], [counter(NUMBERS)] * 2)
     faulty = counter([1, 2, 3, 7, 8, 9])
     faulty.steps.append(faulty.steps[1])
     (finding,) = run_findings(faulty, baseline, "worker", 0)
@@ -144,7 +144,7 @@ def test_baseline_is_extended_only_up_to_the_first_record_on_which_runs_disagree
     longer = range(1, 15)
     rows = rows_of(["price"], "each", longer, 0)
     runs = [observed(rows, longer), observed(rows[:11] + rows[12:], longer)]
-    baseline = with_further(baseline_for(["price"]), runs, list(runs[0].inputs)[8:])
+    baseline = extend_baseline(baseline_for(["price"]), runs, list(runs[0].inputs)[8:])
     assert list(baseline.counts) == list(runs[0].inputs)[:11]
 
 

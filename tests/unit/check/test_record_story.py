@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.check.application_anomalies import application_anomalies
+from minikafka.check.application_anomalies import find_anomalies
 from minikafka.check.application_run import ApplicationRun, KafkaUsage, Position, RunStep
 from minikafka.check.record_story import record_story
 from minikafka.harness.story import STORY_LINES_MAX
@@ -18,7 +18,7 @@ def story(steps: list[RunStep], results: int = 0, *, sees_calls: bool = True) ->
     run = ApplicationRun(
         steps, {"order-37": ORDER}, {"order-37": places}, usage=KafkaUsage(sees_calls)
     )
-    (anomaly,) = application_anomalies(run)
+    (anomaly,) = find_anomalies(run)
     return record_story(run, anomaly, "worker")
 
 

@@ -51,7 +51,7 @@ def test_dead_letters_are_recognized_by_topic_or_header_name(
 )
 async def test_record_value_is_rendered_as_text(value: object, text: str) -> None:
     record = SimpleNamespace(key=b"k", value=value, headers=[("h", b"1")])
-    result = await ResultDecoder().result(Position("out", 0, 0), record)
+    result = await ResultDecoder().decode_record(Position("out", 0, 0), record)
     assert (result.key, result.value, result.headers) == ("k", text, "h=1")
 
 
@@ -76,7 +76,7 @@ async def test_values_are_decoded_as_the_registry_decodes_them() -> None:
         )
         decoder, data = ResultDecoder(registry), b"\x0eorder-1\x64"
         results = [
-            await decoder.result(
+            await decoder.decode_record(
                 Position("out", 0, 0), SimpleNamespace(key=None, value=value, headers=headers)
             )
             for value, headers in [

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import KafkaUsage, Position, RunStep
-from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult
@@ -34,7 +34,7 @@ def judged(
     faulty: ObservedRun, *calm: ObservedRun, **options: Any
 ) -> list[tuple[str, str, str]]:
     """Return the anomaly, the record and the name of the cause of each finding."""
-    baseline = baseline_of(CheckOptions(program=("worker",), **options), ["orders"], calm)
+    baseline = derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], calm)
     assert not run_findings(calm[-1], baseline, "worker", 0)
     causes = {cause.sentence: cause.name for cause in AnomalyCause}
     return [
@@ -171,8 +171,10 @@ def test_usual_dead_letters_and_repeats_hide_no_wrong_value() -> None:
 
 def test_run_waits_only_for_records_without_a_result_or_a_dead_letter() -> None:
     options = CheckOptions(program=("worker",), dead_letters=("dlq",))
-    baseline = baseline_of(options, ["orders"], [in_topics(invoices="0123")])
-    assert baseline.lacking(in_topics(invoices="01", dlq="2").results, INPUTS) == ["order-3"]
+    baseline = derive_baseline(options, ["orders"], [in_topics(invoices="0123")])
+    assert baseline.records_lacking_results(
+        in_topics(invoices="01", dlq="2").results, INPUTS
+    ) == ["order-3"]
 
 
 def test_record_with_only_some_of_its_results_is_lost() -> None:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import Position
-from minikafka.check.baseline_reading import baseline_of
+from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import COMMAND, AppResult
 from minikafka.check.run_findings import run_findings
@@ -20,7 +20,7 @@ from tests.support.recorded_checks import CHECKS, options_of, recorded_runs
 def test_recorded_run_gets_its_known_verdict(name: str) -> None:
     """The run without faults has no finding, and each story shows what happened."""
     check, (calm, faulty) = CHECKS[name], recorded_runs(name)
-    baseline = baseline_of(options_of(name), ["orders"], [calm])
+    baseline = derive_baseline(options_of(name), ["orders"], [calm])
     findings = run_findings(faulty, baseline, "worker", 0)
     findings = [f for f in findings if not (f.is_repeat and options_of(name).at_least_once)]
     assert faulty.episodes[0].faults
@@ -36,7 +36,7 @@ def test_recorded_run_gets_its_known_verdict(name: str) -> None:
 def test_finding_has_the_time_of_its_fatal_step(name: str, kind: str | None) -> None:
     """That is the commit for a loss, and the copy for a repeat. A wrong total has no such step."""
     calm, faulty = recorded_runs(name)
-    baseline = baseline_of(options_of(name), ["orders"], [calm])
+    baseline = derive_baseline(options_of(name), ["orders"], [calm])
     (finding,) = run_findings(faulty, baseline, "worker", 0)
     kinds = {each for at_s, each, _ in finding.marks if at_s == finding.fatal_s}
     assert kind in kinds if kind else finding.fatal_s is None
@@ -45,17 +45,17 @@ def test_finding_has_the_time_of_its_fatal_step(name: str, kind: str | None) -> 
 def test_record_counts_as_detoured_only_if_others_bypass_the_retry_topic() -> None:
     """If all records go through a second topic, every fault meets the consumer of that topic."""
     calm, _ = recorded_runs("retry-topic")
-    assert not baseline_of(options_of("retry-topic"), ["orders"], [calm]).detours
-    calm.results = [r for r in calm.results if r.place == "invoices" or '"order-5"' in r.value]
-    assert baseline_of(options_of("retry-topic"), ["orders"], [calm]).detours == {"order-5"}
+    assert not derive_baseline(options_of("retry-topic"), ["orders"], [calm]).detours
+    calm.results = [r for r in calm.results if r.sink == "invoices" or '"order-5"' in r.value]
+    assert derive_baseline(options_of("retry-topic"), ["orders"], [calm]).detours == {"order-5"}
 
 
 def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> None:
     """The consumer of that topic could not have written a result."""
     calm, faulty = recorded_runs("retry-topic")
     calm.usage.waits_for_replicas = False
-    baseline = baseline_of(options_of("retry-topic"), ["orders"], [calm])
-    faulty.results = [each for each in faulty.results if each.place != "orders-retry"]
+    baseline = derive_baseline(options_of("retry-topic"), ["orders"], [calm])
+    faulty.results = [each for each in faulty.results if each.sink != "orders-retry"]
     (finding,) = run_findings(faulty, baseline, "worker", 0)
     assert finding.cause == AnomalyCause.RESULT_VANISHED.sentence
 
@@ -77,7 +77,7 @@ def test_order_is_judged_only_if_the_program_keeps_it_without_faults(is_parallel
         ],
     )
     runs = [calm, backwards if is_parallel else calm]
-    baseline = baseline_of(options_of("commit-last"), ["orders"], runs)
+    baseline = derive_baseline(options_of("commit-last"), ["orders"], runs)
     found = [each.anomaly for each in run_findings(backwards, baseline, "worker", 0)]
     assert found == ([] if is_parallel else ["reordered"])
     assert any("order of the results" in each for each in baseline.remarks) == is_parallel
@@ -103,7 +103,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
     *runs, last = map(with_rows, (calm, calm, faulty), texts)
     if place == COMMAND:
         options |= {"results": "cat", "output": ("invoices",)}
-    baseline = baseline_of(replace(options_of("commit-last"), **options), ["orders"], runs)
+    baseline = derive_baseline(replace(options_of("commit-last"), **options), ["orders"], runs)
     found = {each.cause for each in run_findings(last, baseline, "worker", 0)}
     return [each for each in AnomalyCause if each.sentence in found]
 
@@ -165,6 +165,6 @@ def test_fault_that_took_place_decides_whether_a_repeat_is_avoidable(kind, cause
     faulty.steps = [
         step._replace(kind=kind, number=1) if step.kind == "killed" else step for step in steps
     ]
-    baseline = baseline_of(options_of("commit-last"), ["orders"], [calm])
+    baseline = derive_baseline(options_of("commit-last"), ["orders"], [calm])
     (finding,) = run_findings(faulty, baseline, "worker", 0)
     assert (finding.cause, finding.is_avoidable) == (cause, is_avoidable)

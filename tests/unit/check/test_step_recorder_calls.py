@@ -10,9 +10,9 @@ def test_in_flight_commit_of_a_killed_process_is_recorded_before_the_kill() -> N
     recorder = StepRecorder(lambda: 1.0, ["orders"])
     recorder.add("received", position=Position("orders", 0, 4))
     recorder.committing += 1
-    recorder.ended("killed")
-    recorder._commit([Position("orders", 0, 5)], automatic=True)
-    recorder.started()
+    recorder.add_process_exit("killed")
+    recorder._add_commit_steps([Position("orders", 0, 5)], automatic=True)
+    recorder.add_process_start()
     committed = RunStep(1.0, "committed", position=Position("orders", 0, 5))
     assert recorder.steps[1] == committed
     assert [step.kind for step in recorder.steps] == [

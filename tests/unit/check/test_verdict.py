@@ -7,7 +7,7 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import JudgedRun, Verdict, verdict_of
+from minikafka.check.verdict import JudgedRun, Verdict, build_verdict
 
 
 def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
@@ -17,7 +17,7 @@ def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
         JudgedRun(0, ["a kill after a commit"], findings),
         JudgedRun(1, ["a kill before a fetch"], ()),
     ]
-    return verdict_of(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
+    return build_verdict(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
 
 
 def test_verdict_starts_with_the_baseline_and_ends_with_the_coverage() -> None:
@@ -83,7 +83,7 @@ def test_only_an_avoidable_repeat_gets_a_story(repeats, failing):
         ),
     ]
     options = CheckOptions(program=("worker",), repeats=repeats)
-    judged = verdict_of(options, "", [JudgedRun(0, ["a kill"], findings)], [], {})
+    judged = build_verdict(options, "", [JudgedRun(0, ["a kill"], findings)], [], {})
     assert [finding.record for finding in judged.findings] == ["order-1", "order-2"][:failing]
     assert ("a bug" in judged.text()) == (failing > 0)
     assert "bad luck" not in judged.text()
@@ -100,6 +100,6 @@ def test_finding_is_named_after_the_episode_with_the_fewest_faults():
         )
         for name, faults in episodes.items()
     ]
-    text = verdict_of(CheckOptions(program=("worker",)), "", trials, [], {}).text()
+    text = build_verdict(CheckOptions(program=("worker",)), "", trials, [], {}).text()
     assert "Lost: order-1 (a 503)" in text
     assert "Again: minikafka check --episode error-middle -- worker" in text

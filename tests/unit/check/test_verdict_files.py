@@ -9,7 +9,7 @@ from xml.etree.ElementTree import Element, parse
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import JudgedRun, verdict_of
+from minikafka.check.verdict import JudgedRun, build_verdict
 from minikafka.check.verdict_files import write_files
 
 MARKUP = '<em a="1">é &amp; ]]></em>'
@@ -36,7 +36,7 @@ def test_markup_in_user_text_is_escaped_in_junit_and_html_reports(tmp_path: Path
     options = options_in(tmp_path)
     finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
     runs = [JudgedRun(0, ["a kill"], [finding]), JudgedRun(1, ["SIGTERM"], [])]
-    write_files(options, verdict_of(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
+    write_files(options, build_verdict(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
     suite = suite_in(tmp_path)
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]
 

@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
-from minikafka.check.verdict import JudgedRun, verdict_of
+from minikafka.check.verdict import JudgedRun, build_verdict
 from minikafka.check.verdict_files import write_files
 from minikafka.harness.passwords import password_mask
 
@@ -40,7 +40,7 @@ def test_reports_have_no_password(given: dict[str, Any], tmp_path: Path) -> None
     files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
     options = CheckOptions(**{"program": ("worker",), **files, **given})
     finding = Finding("lost", "order-1", 0, ["a story"], "why", [])
-    verdict = verdict_of(options, "The basis", [JudgedRun(0, ["a kill"], [finding])], [], {})
+    verdict = build_verdict(options, "The basis", [JudgedRun(0, ["a kill"], [finding])], [], {})
     write_files(options, verdict)
     for text in (verdict.text(), *(path.read_text("utf-8") for path in tmp_path.iterdir())):
         assert "***" in text
@@ -55,7 +55,9 @@ def test_files_leave_out_a_value_that_is_not_known_to_be_harmless(option, value,
     options = CheckOptions(program=("worker",), **files, **{option: pairs})
     output = value.replace("{http}", "http://127.0.0.1:80").splitlines()
     finding = Finding("lost", "order-1", 0, ["a story"], "why", [], output=output)
-    write_files(options, verdict_of(options, "", [JudgedRun(0, ["a kill"], [finding])], [], {}))
+    write_files(
+        options, build_verdict(options, "", [JudgedRun(0, ["a kill"], [finding])], [], {})
+    )
     for name in ("a.xml", "a.html"):
         text = (tmp_path / name).read_text("utf-8")
         assert "s3cr3t" not in text

@@ -21,7 +21,10 @@ def run():
     run = SimpleNamespace(
         plan=SimpleNamespace(baseline=Baseline(["orders"], ["invoices"])),
         recorder=StepRecorder(float, ["orders"]),
-        progress=SimpleNamespace(lacking=lambda: ["order-0", "order-1"], forwarded=list),
+        progress=SimpleNamespace(
+            records_lacking_results=lambda: ["order-0", "order-1"],
+            uncommitted_forwarded_records=list,
+        ),
         results=SimpleNamespace(read=read),
         during_reading=lambda: None,
     )
@@ -32,13 +35,13 @@ def run():
 
 
 async def test_committed_record_without_a_result_is_flagged(run):
-    assert run.rule.suspects() == ["order-0"]
+    assert run.rule.committed_without_result() == ["order-0"]
     assert await run.rule.is_broken()
 
 
 async def test_record_that_is_committed_during_the_reading_is_not_suspected(run):
     def go_on():
-        run.progress.lacking = lambda: ["order-1"]
+        run.progress.records_lacking_results = lambda: ["order-1"]
         run.recorder.committed["orders", 0] = 2
 
     run.during_reading = go_on
@@ -46,7 +49,9 @@ async def test_record_that_is_committed_during_the_reading_is_not_suspected(run)
 
 
 async def test_record_that_waits_in_a_retry_topic_is_not_suspected(run):
-    run.progress.forwarded = lambda: [AppResult(Position("retry", 0, 0), None, "order-0")]
+    run.progress.uncommitted_forwarded_records = lambda: [
+        AppResult(Position("retry", 0, 0), None, "order-0")
+    ]
     assert not await run.rule.is_broken()
 
 

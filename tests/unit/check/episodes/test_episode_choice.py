@@ -13,7 +13,7 @@ from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import EpisodeChoice
 from minikafka.check.episodes.schedule import schedule_runs
-from minikafka.check.input_records import input_of
+from minikafka.check.input_records import build_input
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, LOGS, RECEIVER
 
@@ -29,7 +29,7 @@ def choice(
     known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
     baseline = Baseline(["orders"], list(places), usage=known)
     return EpisodeChoice(
-        options, input_of(options, [], {"orders": 1}), baseline, is_single=False
+        options, build_input(options, [], {"orders": 1}), baseline, is_single=False
     )
 
 
@@ -40,7 +40,7 @@ def names(faults: EpisodeChoice) -> set[str]:
 
 def test_seeds_select_the_same_faults_as_in_release_0_4():
     faults = choice("invoices", RECEIVER, keeps_files=True, changelogs=["totals"])
-    assert " ".join(faults.episode_of(seed).name for seed in range(24)) == (
+    assert " ".join(faults.episode_for_seed(seed).name for seed in range(24)) == (
         "kill-after-commit stop lose-response kill-after-result refuse store-down kill-after-fetch "
         "abort-input kill-before-result slow-result kill-before-commit http-503 store-cut lost-disk "
         "power second-instance pause refuse-commit bad-record rolling-restart kill-before-fetch "
@@ -51,7 +51,7 @@ def test_seeds_select_the_same_faults_as_in_release_0_4():
 
 def test_name_of_each_episode_selects_that_episode():
     faults = choice("invoices", RECEIVER)
-    for episode in (*faults.generated, *map(faults.episode_of, range(80))):
+    for episode in (*faults.generated, *map(faults.episode_for_seed, range(80))):
         assert faults.episode_named(episode.name) == episode
     with pytest.raises(CheckImpossible, match=r"error-middle\+rebalance"):
         faults.episode_named("error-middle+rebalanse")
@@ -100,7 +100,7 @@ def test_longest_episode_has_a_run_to_itself_if_there_are_enough_jobs():
 
 def test_later_refusal_at_a_topic_outlasts_retries():
     faults = choice("invoices", fault=("refuse",))
-    assert [faults.episode_of(seed).fate for seed in (0, 1)] == ["error", "outage"]
+    assert [faults.episode_for_seed(seed).fate for seed in (0, 1)] == ["error", "outage"]
 
 
 def test_faults_that_cannot_affect_the_program_are_left_out() -> None:
@@ -115,14 +115,14 @@ def test_faults_that_cannot_affect_the_program_are_left_out() -> None:
         "refuse-commit",
         "lost-disk",
     }
-    assert {plan.step for plan in faults.named} == {"", "fetch", "result"}
+    assert {plan.kill_step for plan in faults.named} == {"", "fetch", "result"}
     assert "did not commit" in faults.left_out["a kill after a commit"]
 
 
 def test_consecutive_seeds_rotate_through_the_output_topics() -> None:
     """A topic that the program reads back is a sink, too."""
     faults = choice("paid", "failed", fault=("refuse",), written=["retry"], fetched=["retry"])
-    plans = [faults.episode_of(seed) for seed in range(4)]
+    plans = [faults.episode_for_seed(seed) for seed in range(4)]
     assert [(plan.sink and plan.sink.name, plan.turn) for plan in plans] == [
         ("paid", 0),
         ("failed", 0),

@@ -10,7 +10,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.episodes.episode_choice import EpisodeChoice
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.findings import Finding
-from minikafka.check.input_records import input_of
+from minikafka.check.input_records import build_input
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.verdict import Progress
 
@@ -20,7 +20,7 @@ async def search_with(names, *, loses="", crashes=""):
     options = CheckOptions(program=("worker",))
     baseline = Baseline(["orders"], ["invoices"], usage=KafkaUsage(groups=["shop"], commits=9))
     choice = EpisodeChoice(
-        options, input_of(options, [], {"orders": 1}), baseline, is_single=False
+        options, build_input(options, [], {"orders": 1}), baseline, is_single=False
     )
     log = []
     progress = Progress()

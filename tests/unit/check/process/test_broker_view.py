@@ -95,11 +95,11 @@ def test_late_request_of_a_killed_process_is_recorded_before_the_kill() -> None:
     """The broker may read it from the socket after the kill."""
     steps, view = fresh()
     steps.add("received", position=Position("orders", 0, 0))
-    steps.ended("killed")
+    steps.add_process_exit("killed")
     place = SimpleNamespace(partition_index=0, committed_offset=1, error_code=0)
     offsets = SimpleNamespace(topics=[SimpleNamespace(name="orders", partitions=[place])])
     answer(view, ApiKey.OFFSET_COMMIT, offsets, offsets, ())
-    steps.started()
+    steps.add_process_start()
     assert kinds(steps) == ["received", "committed", "killed", "started"]
     assert steps.steps[1].at_s == steps.steps[2].at_s
     assert steps.committed == {("orders", 0): 1}
@@ -123,12 +123,12 @@ def test_redelivery_counts_as_activity_only_while_retries_are_awaited() -> None:
     """It may wait for a lock. A record that cannot be parsed is not awaited."""
     steps, view = fresh()
     for _ in range(DELIVERIES_MAX + 1):
-        view._delivered(("orders", 0), 0, 0)
+        view._record_delivery(("orders", 0), 0, 0)
     assert len(steps.steps) == DELIVERIES_MAX
     active_s = view.active_s
     assert active_s > steps.steps[-1].at_s
     view.awaits_retries = False
-    view._delivered(("orders", 0), 0, 0)
+    view._record_delivery(("orders", 0), 0, 0)
     assert view.active_s == active_s
 
 

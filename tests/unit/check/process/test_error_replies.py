@@ -2,10 +2,10 @@
 
 import pytest
 
-from minikafka.check.process.error_replies import protocol_of
+from minikafka.check.process.error_replies import detect_protocol
 
-POSTGRES = protocol_of(b"\0\0\0\x12\0\3\0\0user\0app\0\0")
-REDIS = protocol_of(b"*1\r\n$4\r\nPING\r\n")
+POSTGRES = detect_protocol(b"\0\0\0\x12\0\3\0\0user\0app\0\0")
+REDIS = detect_protocol(b"*1\r\n$4\r\nPING\r\n")
 
 
 def message(kind, body=b""):
@@ -27,19 +27,19 @@ INSERT = message(b"Q", b"INSERT INTO payments VALUES (1)\0")
     "greeting", [b"\x16\3\1\2\0\1", b"\0\0\0\x08\x04\xd2\x16\x2f", b"PRI * HTTP/2.0\r\n"]
 )
 def test_tls_and_http_2_are_unknown_protocols(greeting):
-    assert protocol_of(greeting) is None
+    assert detect_protocol(greeting) is None
 
 
 @pytest.mark.parametrize(
     "data", [message(b"Q", b"BEGIN\0"), PREPARED_COMMIT, INSERT[:-1], INSERT[3:]]
 )
 def test_transaction_control_and_partial_messages_never_fail(data):
-    assert POSTGRES.spoil(data) is None
+    assert POSTGRES.make_request_fail(data) is None
 
 
 def test_only_the_statement_of_a_postgres_pipeline_is_replaced():
-    assert POSTGRES.spoil(INSERT) == message(b"Q", b"EXECUTE minikafka_fault\0")
-    spoiled = POSTGRES.spoil(BIND + message(b"E", bytes(5)) + PREPARED_COMMIT)
+    assert POSTGRES.make_request_fail(INSERT) == message(b"Q", b"EXECUTE minikafka_fault\0")
+    spoiled = POSTGRES.make_request_fail(BIND + message(b"E", bytes(5)) + PREPARED_COMMIT)
     assert spoiled == BIND + message(b"E", b"minikafka_fault" + bytes(5)) + PREPARED_COMMIT
 
 
@@ -47,14 +47,16 @@ def test_only_the_provoked_postgres_error_becomes_a_deadlock():
     real = message(b"E", b"SERROR\0C23505\0Mduplicate key\0\0")
     provoked = message(b"E", b'SERROR\0C34000\0Mportal "minikafka_fault" does not exist\0\0')
     deadlock = message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
-    assert POSTGRES.reword(real + provoked) == real + deadlock
+    assert POSTGRES.rewrite_error(real + provoked) == real + deadlock
 
 
 def test_only_the_write_of_a_redis_transaction_is_replaced():
     write = command(b"SET", b"order-1", b"a\r\n*1")
     transaction = command(b"MULTI") + write + command(b"EXEC")
-    assert REDIS.spoil(transaction) == transaction.replace(write, command(b"minikafka_fault"))
-    assert REDIS.spoil(write[:-1]) is None
-    assert REDIS.reword(b"+OK\r\n-ERR unknown command 'minikafka_fault'\r\n").startswith(
+    assert REDIS.make_request_fail(transaction) == transaction.replace(
+        write, command(b"minikafka_fault")
+    )
+    assert REDIS.make_request_fail(write[:-1]) is None
+    assert REDIS.rewrite_error(b"+OK\r\n-ERR unknown command 'minikafka_fault'\r\n").startswith(
         b"+OK\r\n-OOM"
     )

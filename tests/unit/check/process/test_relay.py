@@ -29,7 +29,7 @@ class Store:
     def gated(self, actions, read_results=None):
         """Apply actions to the program's writes."""
         gate = WriteGate(actions, StepRecorder(float, ()), read_results)
-        with self.relay.apply(gate):
+        with self.relay.apply_gate(gate):
             yield gate
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -77,10 +77,10 @@ async def test_one_write_is_held_while_later_ones_pass(
     """The write of a program that has ended never arrives."""
     with store.gated(["hold"]) as gate:
         slow = asyncio.create_task(store.write(b"slow"))
-        await until(gate.has_met)
+        await until(gate.has_fired)
         assert await store.write(b"fast") == b"OK"
         if discards:
-            gate.recorder.ended("killed")
+            gate.recorder.add_process_exit("killed")
     assert (await slow, store.rows) == (b"" if discards else b"OK", rows)
 
 
@@ -90,9 +90,9 @@ async def test_store_is_down_for_the_program_only(store: Store) -> None:
         gate.skip = 1
         assert await store.write(b"command", store.relay.command_port) == b"OK"
         assert not store.relay.is_used
-        assert (await store.write(b"first"), gate.has_met()) == (b"OK", False)
+        assert (await store.write(b"first"), gate.has_fired()) == (b"OK", False)
         assert [await store.write(b"refused") for _ in range(2)] == [b"", b""]
-        assert gate.has_met()
+        assert gate.has_fired()
     assert await store.write(b"later") == b"OK"
     assert store.rows == [b"command", b"first", b"later"]
 

@@ -8,7 +8,7 @@ import pytest
 from aiohttp import web
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import input_of
+from minikafka.check.input_records import build_input
 from minikafka.check.process.request_feed import RequestFeed
 from minikafka.check.process.run_context import run_context
 from minikafka.check.step_recorder import StepRecorder
@@ -21,7 +21,9 @@ async def test_request_counts_if_it_got_a_2xx() -> None:
     options = CheckOptions(
         request="put http://127.0.0.1:{free_port}/orders", header=("Id={id}",)
     )
-    records = input_of(options, [InputSource(None, '{"n": {n}}')], {"request": 1}).records[:4]
+    records = build_input(options, [InputSource(None, '{"n": {n}}')], {"request": 1}).records[
+        :4
+    ]
     seen: list[tuple[str, str, int]] = []
 
     async def handle(request: web.Request) -> web.Response:
@@ -38,7 +40,9 @@ async def test_request_counts_if_it_got_a_2xx() -> None:
         await feed.write(4)
         while not feed.last_failure:  # noqa: ASYNC110
             await asyncio.sleep(0)
-        await web.TCPSite(runner, "127.0.0.1", int(context.values_of(0)["free_port"])).start()
+        await web.TCPSite(
+            runner, "127.0.0.1", int(context.placeholder_values(0)["free_port"])
+        ).start()
         while feed.is_busy:  # noqa: ASYNC110
             await asyncio.sleep(0)
         await feed.close()

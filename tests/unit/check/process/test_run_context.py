@@ -29,7 +29,7 @@ async def test_placeholders_of_one_server_share_its_relay() -> None:
     program = ("worker", "{via:5432}", "{via_port:localhost:5432}", "{{via:6379}}")
     async with run_context(CheckOptions(program=program), "1") as context:
         (relay,) = set(context.relays.values())
-        second, command = context.values_of(1), context.values_of(None)
+        second, command = context.placeholder_values(1), context.placeholder_values(None)
     assert [expand(word, second, foreign=True) for word in (*program[1:], "{instance}")] == [
         f"127.0.0.1:{relay.port}",
         str(relay.port),

@@ -40,17 +40,17 @@ def progress(*done: str, late_s: float = 0) -> tuple[StepRecorder, BrokerView, R
 def test_run_is_done_with_results_and_commits() -> None:
     """It does not wait for the timer of auto-commit, which would take seconds."""
     steps, _, run = progress(*INPUTS)
-    assert (run.quiet_max_s(), run.is_committed) == (SHORT_S, False)
+    assert (run.idle_timeout_s(), run.is_committed) == (SHORT_S, False)
     steps.committed[PLACE] = 2
-    assert (run.quiet_max_s(), run.is_committed) == (DONE_S, True)
+    assert (run.idle_timeout_s(), run.is_committed) == (DONE_S, True)
 
 
 def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
     """A program that reads committed records never receives it."""
-    assert progress("order-2")[2].lacking() == ["order-1"]
+    assert progress("order-2")[2].records_lacking_results() == ["order-1"]
     steps, _, run = progress("order-2")
     steps.aborted["order-1"] = None
-    assert run.lacking() == []
+    assert run.records_lacking_results() == []
 
 
 def test_wait_for_a_missing_result_is_shortened_once_the_next_process_commits_past_it() -> None:
@@ -58,27 +58,27 @@ def test_wait_for_a_missing_result_is_shortened_once_the_next_process_commits_pa
     steps, view, run = progress("order-2")
     run.canaries = ["order-2"]
     view.received[INPUTS["order-1"]] = 1
-    assert run.quiet_max_s() == LONG_S
+    assert run.idle_timeout_s() == LONG_S
     view.received.clear()
     view.positions.clear()
-    assert run.quiet_max_s() == LONG_S
+    assert run.idle_timeout_s() == LONG_S
     steps.committed[PLACE] = 2
-    assert run.quiet_max_s() == SETTLE_S
+    assert run.idle_timeout_s() == SETTLE_S
 
 
 def test_late_result_is_awaited_only_while_it_is_missing() -> None:
     """`--late` costs no time in a run that has all its results."""
-    assert progress("order-2", late_s=45)[2].quiet_max_s() == 45
-    assert progress(*INPUTS, late_s=45)[2].quiet_max_s() == SHORT_S
+    assert progress("order-2", late_s=45)[2].idle_timeout_s() == 45
+    assert progress(*INPUTS, late_s=45)[2].idle_timeout_s() == SHORT_S
 
 
 def test_record_in_a_retry_topic_is_awaited_until_its_commit() -> None:
     """A group of the program reads the topic `audit`, and may wait there before it tries again."""
     _, view, run = progress("order-2")
     view.group_offsets |= {PLACE: 2, ("audit", 0): -1}
-    assert run.quiet_max_s() == 30
+    assert run.idle_timeout_s() == 30
     view.group_offsets["audit", 0] = 1
-    assert run.quiet_max_s() == LONG_S
+    assert run.idle_timeout_s() == LONG_S
 
 
 def test_first_run_waits_for_a_program_that_has_committed_nothing() -> None:
@@ -89,6 +89,6 @@ def test_first_run_waits_for_a_program_that_has_committed_nothing() -> None:
     view.positions[PLACE], view.ever_located = 2, {PLACE}
     results: Any = SimpleNamespace(version=0, results=[], counted=[], step_s=0.0)
     run = RunProgress(steps, view, results, None, 120, WorkClock(steps.now))
-    assert run.quiet_max_s() == 60
+    assert run.idle_timeout_s() == 60
     steps.committed[PLACE] = 2
-    assert run.quiet_max_s() == 6
+    assert run.idle_timeout_s() == 6

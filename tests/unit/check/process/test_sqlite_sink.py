@@ -26,7 +26,7 @@ def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None
         database.execute("CREATE TABLE jobs (id)")
         assert sink.files() == [path]
         database.execute("INSERT INTO jobs VALUES ('order-1')")
-        with sink.apply(WriteGate(["hold"], StepRecorder(float, ()))):
+        with sink.apply_gate(WriteGate(["hold"], StepRecorder(float, ()))):
             assert not sink.try_lock()
             database.commit()
             assert sink.try_lock()
@@ -54,12 +54,12 @@ def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path)
     with closing(connection) as database, ThreadPoolExecutor() as pool:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
-        with sink.apply(WriteGate(["hold"], StepRecorder(float, ()))):
-            assert not sink.let_one_pass()
+        with sink.apply_gate(WriteGate(["hold"], StepRecorder(float, ()))):
+            assert not sink.allow_one_transaction()
             write = pool.submit(database.execute, "INSERT INTO jobs VALUES ('order-1')")
-            assert any(sink.let_one_pass() for _ in range(1000))
+            assert any(sink.allow_one_transaction() for _ in range(1000))
             write.result()
-            sink.let_one_pass()  # on a busy machine, the write can outlast the first opening
+            sink.allow_one_transaction()  # on a busy machine, the write can outlast the first opening
             database.execute("PRAGMA busy_timeout=0")
             with pytest.raises(sqlite3.OperationalError, match="locked"):
                 database.execute("INSERT INTO jobs VALUES ('order-2')")
