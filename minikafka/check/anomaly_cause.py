@@ -270,7 +270,7 @@ _OUTSIDE_KAFKA = {
     _PRODUCER_RETRIES: "make the write idempotent, for example with the id of the record as a unique key",
     _FLUSH: "finish the running writes before the last commit, and do not commit a cancelled one",
 }
-"""The cures that take the place of those for a producer."""
+"""Replacements for the producer's cures if the results are not in Kafka. Empty means no cure."""
 _CLIENT_CURES = {
     ("kafka-go", AnomalyCause.COMMITTED_EARLY): (
         "use FetchMessage and CommitMessages: kafka-go's ReadMessage commits before it returns"

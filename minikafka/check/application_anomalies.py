@@ -67,7 +67,7 @@ def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
 
 
 class _CauseFinder:
-    """A run with its steps by record and by partition."""
+    """Finds the cause of an anomaly in a run's steps, which it indexes by record and partition."""
 
     def __init__(self, run: ApplicationRun) -> None:
         self._run = run
@@ -177,7 +177,7 @@ class _CauseFinder:
         return self._cause_of_unwritten_result(record, commit)
 
     def _cause_of_unwritten_result(self, record: str, commit: RunStep) -> AnomalyCause:
-        """Return why a committed record has no result, by what became of the process."""
+        """Return why a committed record has no result, based on how the process exited."""
         end = self._process_exit_after(commit)
         if end is None or (
             end.kind == "killed" and end.text
@@ -214,7 +214,7 @@ class _CauseFinder:
         return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
 
     def _may_be_commit_on_close(self, commit: RunStep) -> bool:
-        """Return True if the process ended after a commit, as after that of a consumer's `close`."""
+        """Return True if the consumer may have made this commit while it was closing."""
         end = self._process_exit_after(commit)
         if end is None or _steps_between(self._by_kind["received"], commit.at_s, end.at_s):
             return False
@@ -238,7 +238,7 @@ class _CauseFinder:
         return next(iter(_steps_between(self._by_kind["refused"], since_s, commit.at_s)), None)
 
     def _fault_before(self, answer: RunStep) -> RunStep | None:
-        """Return the last failed request before an answer."""
+        """Return the last failed request before a response."""
         return next(reversed(_steps_between(self._by_kind["fault"], 0, answer.at_s)), None)
 
     def _delivery_matching_commit(
@@ -260,7 +260,7 @@ class _CauseFinder:
         return None
 
     def _is_skipped(self, record: str, position: Position, until_s: float = inf) -> bool:
-        """Return True if the consumer read on behind the record without having received it.
+        """Return True if the consumer read past the record without receiving it.
 
         A record that the consumer received before a restart or a rebalance must come again.
         """
@@ -328,7 +328,7 @@ class _CauseFinder:
         return self._early_commit_cause_from_calls(record, commit, sent)
 
     def _cause_of_ignored_refusal(self, refused: Sequence[RunStep]) -> AnomalyCause:
-        """Return who went on after a result was refused: the application or its client."""
+        """Return the cause of a loss after a refused result: the application or its client library."""
         usage = self._run.usage
         unseen = all(answer.number in self._run.unseen for answer in refused)
         if not unseen and usage.sees_calls:
@@ -368,7 +368,7 @@ class _CauseFinder:
         return any(answer.kind == "refused" and answer.text in end.text for answer in answers)
 
     def _process_exit_after(self, step: RunStep) -> RunStep | None:
-        """Return the end of the process that made a step."""
+        """Return the exit of the process that made a step, or None if it kept running."""
         return next(iter(_steps_between(self._ended, step.at_s)), None)
 
     def _continued_after_refusal(self, refusal: RunStep, commit: RunStep) -> bool:
@@ -451,7 +451,7 @@ class _CauseFinder:
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE
 
     def _is_commit_off_by_one(self, position: Position) -> bool:
-        """Return True if a record's own offset was committed, as was that of each last record."""
+        """Return True if the program commits a record's own offset instead of the next offset."""
         last = {source[:2]: source for source in sorted(self._run.inputs.values())}
         committed = [step.position for step in self._by_kind["committed"]]
         return position in committed and all(
@@ -495,5 +495,5 @@ def _steps_between(
 
 
 def _any_offset_after(steps: Iterable[RunStep], position: Position) -> bool:
-    """Return True if one of the steps has an offset behind a record."""
+    """Return True if any step has a higher offset than the position."""
     return any(_offset_of(step) > position.offset for step in steps)

@@ -77,11 +77,11 @@ class RunStep(NamedTuple):
             `answered`: the program accepted the request with an input record. `saved`: at the end,
             the program's own database had the record, but the record had no result.
         records: names of the input records that the step is about.
-        position: of the record or its result, or the committed offset.
+        position: the position of the record or its result, or the committed offset.
         text: the broker, the error or the fault. For `received`, the broker that sent the record,
             if nothing shows when the application got it. For `resumed` and `sought`, the text
             shows whether a rebalance was the reason.
-        number: of the result.
+        number: the sequence number of the result.
         automatic: True for a commit that the application did not request.
         ending: True for a commit that the application requested after SIGTERM.
         clean: True if a program stopped with exit code 0, or with 143 after SIGTERM.
@@ -116,8 +116,8 @@ class KafkaUsage(Struct):
         ignores_copies: True if it writes no result for a record that it receives again in the
             same process.
         written: the topics that it wrote to.
-        read: the topics from which it received records, beside the input topics.
-        fetched: the topics for which it sent fetch requests, beside the input topics.
+        read: the topics from which it received records, besides the input topics.
+        fetched: the topics for which it sent fetch requests, besides the input topics.
         created: the topics that it created, with the settings that decide whether acknowledged
             records are lost.
         located: the input partitions that it reads.
@@ -127,7 +127,7 @@ class KafkaUsage(Struct):
         stores: the names of the relays that it used, and of its SQLite database.
         known_protocols: the names of the relays that can answer a write with an error.
         writes_per_record: for each sink except SQLite, by its name.
-        servers: the other servers to which it stayed connected, beside Kafka.
+        servers: the other servers to which it stayed connected, besides Kafka.
         changelogs: the topics that it writes and reads back without a group's offsets.
         keeps_files: True if it created files in `{dir}`.
         serves_requests: True if clients connected to a port of the program.
@@ -201,7 +201,7 @@ class ApplicationRun:
         expected: the number of results of a record without faults, if it is not 1.
         unseen: numbers of the results whose error the application never looked at.
         aborted: the input records of aborted transactions.
-        usage: of the application, in the runs without faults.
+        usage: how the application used Kafka in the runs without faults.
         vanished: why brokers lost the acknowledged result of a record, if it is known.
         episodes: empty for a simulated run.
     """

@@ -36,7 +36,7 @@ class Baseline(Struct):
         compare: `ids` finds results by the ids of input records. `all` compares all results, and
             `last` the last one of each key.
         counts: for `ids`, the least and the greatest number of results of each record, by sink.
-        results: those of the first run.
+        results: the results of the first run.
         ignored: the fields that are not compared, each with the name of its rule in `omissions.py`.
         totals: ignored fields that depend on the order of the input, but whose last value for
             each key does not.
@@ -76,6 +76,7 @@ class Baseline(Struct):
     @property
     def output_topics(self) -> list[str]:
         """The topics with results."""
+        # The names of all other sinks contain a space, which a topic name cannot.
         return [sink for sink in self.sinks if " " not in sink]
 
     @property
@@ -90,7 +91,7 @@ class Baseline(Struct):
 
     @property
     def repartitionable_topics(self) -> list[str]:
-        """The topics with results that a run may give more partitions, because no order counts."""
+        """The output topics that a run may give more partitions, because order does not matter."""
         fixed = {*self.usage.created, *self.usage.fetched, *(total.sink for total in self.sums)}
         is_unordered = self.compare == "ids" and not self.totals
         return [topic for topic in self.output_topics if is_unordered and topic not in fixed]
@@ -151,7 +152,7 @@ class Baseline(Struct):
         return {name for result in results for name in self.record_ids_of(result)}
 
     def relevant_results(self, results: Iterable[AppResult]) -> list[AppResult]:
-        """Return the results that count."""
+        """Return the results that are in a compared sink and that come from the input."""
         in_sinks = [result for result in results if result.sink in self.sinks]
         if self.compare == "ids":
             return [result for result in in_sinks if self.record_ids_of(result)]
@@ -164,7 +165,7 @@ class Baseline(Struct):
     def group_by_record(
         self, results: Iterable[AppResult]
     ) -> dict[str, dict[str, list[AppResult]]]:
-        """Return the results that count, by input record and sink."""
+        """Return the relevant results, grouped by input record and then by sink."""
         grouped: dict[str, dict[str, list[AppResult]]] = defaultdict(lambda: defaultdict(list))
         for result in self.relevant_results(results):
             for name in self.record_ids_of(result):
@@ -250,7 +251,7 @@ class Baseline(Struct):
     def changed_sums(
         self, results: Iterable[AppResult]
     ) -> tuple[list[AppResult], list[AppResult]]:
-        """Return the totals without an id that are missing, and those that took their place."""
+        """Return the expected totals without an id that are missing, and the actual ones."""
         ignored = self.sums_ignored
         actual = self.results_without_id(results, {total.sink for total in self.sums})
         missing = subtract_results(self.sums, actual, ignored)
@@ -270,7 +271,7 @@ class Baseline(Struct):
 def subtract_results(
     results: list[AppResult], others: list[AppResult], ignored: Collection[str]
 ) -> list[AppResult]:
-    """Return those of the first results that have no counterpart among the others."""
+    """Return the results that have no counterpart in `others`, as a multiset difference."""
     remaining = Counter(fingerprint(result, ignored) for result in others)
     unmatched = []
     for result in results:

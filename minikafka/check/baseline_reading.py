@@ -59,7 +59,7 @@ def derive_baseline(
 
     Args:
         topics: the input topics.
-        runs: without faults. Those after the first get the partitions in another order, so that
+        runs: the runs without faults. Later runs get the partitions in another order, so that
             they show which fields depend on that order, or on the time.
 
     Raises:
@@ -119,7 +119,7 @@ def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun)
     """Refuse a run that begins with results of another run.
 
     Raises:
-        SharedState: it does.
+        SharedState: `--results` printed such results before the run got any input.
     """
     old = [result for result in run.before if result.sink == COMMAND]
     produced = {result.value for result in first.results} - {
@@ -147,7 +147,7 @@ def _common_usage(runs: Sequence[ObservedRun]) -> KafkaUsage:
 def _find_result_sinks(
     options: CheckOptions, topics: Sequence[str], run: ObservedRun
 ) -> list[str]:
-    """Return the places that the options name, or else those that have results."""
+    """Return the sinks that the options name, or else the sinks that contain results."""
     sinks = list(options.output)
     if options.results is not None:
         other = COMMAND if options.results_command else RECEIVER
@@ -508,7 +508,7 @@ def _order_dependent_serial_fields(
 
 
 def _accumulates_across_runs(field: str, lasts: Sequence[Sequence[AppResult]]) -> bool:
-    """Return True if a total goes on from the value at which the first run ended.
+    """Return True if a total continues from the value that it reached in the first run.
 
     A run that shares a store with the first one adds the same input again, which doubles each total.
     """

@@ -20,7 +20,7 @@ _UNREADABLE = re.compile(
 
 
 class CheckImpossible(ValueError):
-    """The application cannot be checked. The message has the reason and the option that helps.
+    """The application cannot be checked. The message gives the reason and the fix.
 
     Attributes:
         output: the last lines that the application or a command wrote.

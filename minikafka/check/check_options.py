@@ -78,7 +78,7 @@ _RIVALS = {
     "episode": "seed",
     "seed": "episode",
 }
-"""An option on the command line also replaces its rival in `pyproject.toml`."""
+"""An option on the command line also overrides the conflicting option in `pyproject.toml`."""
 _NOT_REPEATED = (
     "name",
     "folder",
@@ -108,8 +108,8 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     """The options of `minikafka check`, under the names of its flags; see docs/reference-check.md.
 
     Args:
-        name: of the table in `pyproject.toml` that has some of the options.
-        folder: in which programs and commands run, and in which relative paths begin.
+        name: the name of the table in `pyproject.toml` that supplies some of the options.
+        folder: the working directory of programs and commands, and the base of relative paths.
         application: `module:name`, to run in a simulation.
         program: a program and its arguments, to run as a process.
     """
@@ -160,7 +160,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
 
     @property
     def configs(self) -> dict[str, str]:
-        """The configs of the brokers, without an id: the faults name the brokers 1, 2 and 3."""
+        """The broker configs, without node ids, because the faults refer to brokers 1, 2 and 3."""
         ids = ("node.id", "broker.id")
         return {name: value.strip() for name, value in self.pairs("config") if name not in ids}
 
@@ -310,8 +310,8 @@ def read_options(
 
     Args:
         name: `module:name` of an application, or the name of a table in `pyproject.toml`.
-        given: options that replace those of the table; None is no value.
-        whole: False accepts options that are not complete.
+        given: options that override the table. Options whose value is None are ignored.
+        whole: if False, incomplete options are accepted.
 
     Raises:
         CheckImpossible: an option is wrong.

@@ -19,10 +19,10 @@ from minikafka.core.base.placeholders import placeholder_warnings
 
 
 class CheckInterrupted(KeyboardInterrupt):
-    """A signal has ended a check.
+    """A signal interrupted the check.
 
     Attributes:
-        verdict: of the runs that had ended; None if there were none.
+        verdict: the verdict for the completed runs, or None if there were none.
     """
 
     def __init__(self, verdict: Verdict | None) -> None:
@@ -31,19 +31,19 @@ class CheckInterrupted(KeyboardInterrupt):
 
 
 def run_check(name: str | None = None, **options: Any) -> Verdict:
-    """Check that an application loses and repeats no record: `minikafka check` for a test.
+    """Run `minikafka check` from a test, and fail if the application loses or repeats records.
 
     Args:
         name: a check in `pyproject.toml`, or `module:function` of an application to simulate.
-        options: those of the command, with underscores: `program=["python", "worker.py"]`,
+        options: the command's options, with underscores: `program=["python", "worker.py"]`,
             `topic="orders:3"`, `env={"DATABASE": "{dir}/orders.db"}`, `at_least_once=True`. They
-            replace those of the named check.
+            override the options of the named check.
 
     Returns:
         The verdict, with `basis`, `remarks`, `covered` and `text()`.
 
     Raises:
-        ApplicationFailed: an `AssertionError` with the verdict; its `findings` have the causes.
+        ApplicationFailed: the check failed. This `AssertionError` lists the causes in `findings`.
         ValueError: an option is wrong, or the application cannot be checked.
     """
     __tracebackhide__ = True
@@ -71,26 +71,26 @@ def check_application(
     config: Mapping[str, ConfigInput] | None = None,
     dead_letters: str | None = None,
 ) -> None:
-    """Check in simulated runs that an aiokafka application loses and repeats no record.
+    """Simulate an aiokafka application under faults, and fail if it loses or repeats records.
 
-    This is `minikafka check` for a test.
+    Use this function to run `minikafka check` from a test.
 
     Args:
         application: an async function that gets the bootstrap address, or its name as
             `module:function`. Worker processes import it by its name.
         topics: the topics that the application reads, as {name: number of partitions}. The default
             is every topic that its group reads, with 3 partitions.
-        output: topic with its results. The default is every topic that it writes to.
+        output: the topic that receives its results. The default is every topic that it writes to.
         records: number of records to feed it in each run.
-        runs: number of runs, each with other faults.
+        runs: number of runs, each with different faults.
         seed: run only this seed.
         at_least_once: accept records with more than one result.
         config: broker configs by Kafka's names, e.g. {"min.insync.replicas": 1}. By default, topics
             have three replicas, two of which must be in sync.
-        dead_letters: topic in which the application sets records aside on purpose.
+        dead_letters: the application's dead-letter topic. Its records do not count as lost.
 
     Raises:
-        ApplicationFailed: an `AssertionError` with the story of a record for each cause.
+        ApplicationFailed: an `AssertionError` that shows one record's history for each cause.
         ValueError: the application cannot be checked, or a number is less than 1.
     """
     for name, number in (("records", records), ("runs", runs)):
@@ -162,7 +162,7 @@ def execute_check(
 
 
 def _run_in_new_loop(work: Coroutine[Any, Any, Any]) -> Any:
-    """Run a coroutine; in a thread if the caller is an async test."""
+    """Run a coroutine in a new event loop, using another thread if this one already runs a loop."""
     try:
         asyncio.get_running_loop()
     except RuntimeError:

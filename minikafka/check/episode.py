@@ -52,9 +52,9 @@ class Episode(NamedTuple):
     """A backlog of records, and the faults that the program meets while it works on them.
 
     Args:
-        name: for `--episode`.
-        fate: one of `FATES`, or "" if the writes are left alone.
-        event: happens after the write has met its fate.
+        name: the value of `--episode` that selects it.
+        fate: the fault that hits a write (one of `FATES`), or "" if the writes are left alone.
+        event: the event that follows the write fault, or the only fault if `fate` is empty.
         position: one of `POSITIONS`.
         sink: the sink whose write is disturbed.
         turn: the number of earlier seeds with the same fault at the same sink.
@@ -73,7 +73,7 @@ class Episode(NamedTuple):
 
     @property
     def fault(self) -> str:
-        """The `--fault` of its first fault."""
+        """The `--fault` name of the episode's first fault."""
         if self.is_generated:
             return FATES[self.fate][self.sink.kind] if self.sink else "kill"
         return "kill" if self.name.startswith("kill-") else self.name.partition(".")[0]
@@ -99,7 +99,7 @@ class Episode(NamedTuple):
 
     @property
     def description(self) -> str:
-        """For example `a refused result and a rebalance`."""
+        """The episode's faults as a phrase, for example `a refused result and a rebalance`."""
         return " and ".join(self.faults)
 
 
@@ -138,7 +138,7 @@ STEADY_INPUT = Episode("steady-input", event="steady-input", is_generated=True)
 
 
 def generated_episode(fate: str, position: str, event: str) -> Episode:
-    """Return the episode that consists of three parts.
+    """Return the episode that combines a write fault, its position and a second event.
 
     >>> generated_episode("error", "middle", "rebalance").name
     'error-middle+rebalance'

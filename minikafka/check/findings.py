@@ -43,17 +43,17 @@ class TriedCure(Struct, frozen=True):
 
 
 class Finding(Struct, frozen=True):
-    """The anomalies of all runs with the same name and cause, and the shortest story of them.
+    """All anomalies with the same name and cause, and the history of one affected record.
 
     Args:
         anomaly: for example `lost`.
         record: the record that the story is about, or a result that no record explains.
-        seed: of the run with the story.
-        story: lines, oldest event first.
-        cause: as a string, it is a sentence.
-        cures: each of them prevents the anomaly.
+        seed: the seed of the run that the story comes from.
+        story: the record's history as lines of text, oldest event first.
+        cause: the cause of the anomaly. Its string value is a sentence.
+        cures: the suggested fixes.
         records: number of records with the anomaly, in all runs.
-        seeds: of the runs with the anomaly, in order.
+        seeds: the seeds of the runs with the anomaly, in order.
         tried: None if no setting of a client was found to prevent the anomaly.
         marks: for the picture, the time and the kind of each step of the run, and True if the
             step concerns the record.
@@ -61,7 +61,7 @@ class Finding(Struct, frozen=True):
         output: the last lines that the program had printed at the fault.
         episode: the name of the episode with the story; empty in a simulation.
         episodes: the names of all episodes with the anomaly.
-        faults: those of the episode with the story, which has the fewest of them.
+        faults: the faults of the story's episode, which is the episode with the fewest faults.
         is_avoidable: False for a repeat that a fault forces on any at-least-once consumer.
     """
 
@@ -84,7 +84,7 @@ class Finding(Struct, frozen=True):
 
     @property
     def identity(self) -> tuple[str, str, bool]:
-        """A value that is the same for the findings that a verdict shows as one."""
+        """The key by which findings are merged in a verdict."""
         return self.anomaly, self.cause, self.is_avoidable
 
     @property
@@ -104,12 +104,12 @@ class Finding(Struct, frozen=True):
 
     @property
     def is_repeat(self) -> bool:
-        """True if a record that is processed twice explains it, which `--at-least-once` accepts."""
+        """True if the finding comes from duplicate processing, which `--at-least-once` accepts."""
         return self.anomaly == "duplicated" or self.cause is AnomalyCause.COUNTED_TWICE
 
     @property
     def title(self) -> str:
-        """For example `Lost: order-17 (a refused result and a rebalance)`."""
+        """The heading, for example `Lost: order-17 (a refused result and a rebalance)`."""
         origin = (
             format_list(self.faults) if self.faults else self.episode or f"seed {self.seed}"
         )

@@ -43,7 +43,7 @@ class CheckInput(Struct, frozen=True):
 
 
 def find_record_ids(topics: Iterable[str], text: str) -> tuple[str, ...]:
-    """Return the ids of records of these topics that a text names by id or UUID, in any case."""
+    """Return the input records that a text mentions by id or by UUID, ignoring case."""
     pattern, prefixes = _id_pattern(tuple(topics))
     by_id = (f"{prefixes[word.lower()]}-{number}" for word, number in pattern.findall(text))
     uuids = (uuid.replace("-", "").lower() for uuid in _UUID.findall(text))
@@ -88,7 +88,7 @@ def build_input(
     """Return the input records, before a schema encodes them.
 
     Args:
-        topics: the topics that the application reads, beside those of the sources.
+        topics: the topics that the application reads, besides those of the sources.
     """
     topics = {**{source.topic: PARTITIONS for source in sources if source.topic}, **topics}
     own = {source.topic for source in sources}

@@ -14,7 +14,7 @@ class ObservedRun(Struct):
     Args:
         steps: oldest first, without the names of records whose results they concern.
         inputs: where each judged input record is.
-        results: of all sources at the end.
+        results: the results in all sinks at the end of the run.
         sent: each result that the application sent, by its number in the steps.
         before: the results that existed before the first input record.
         owners: the input record after which each result appeared, if the records were written one
@@ -26,7 +26,7 @@ class ObservedRun(Struct):
         unreached: an input record that the application had not finished at the end.
         is_unsure: True if the application may only have been slow.
         errors: the number of lines of its output that report an error.
-        sinks: the files and the servers that it writes to, beside Kafka.
+        sinks: the files and the servers that it writes to, besides Kafka.
         output: the last lines that it wrote.
     """
 

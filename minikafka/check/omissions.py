@@ -64,7 +64,7 @@ def _rule_for_result(baseline: Baseline, result: AppResult) -> str:
 
 
 def format_fields(names: Iterable[str]) -> str:
-    """Return fields as a sentence names them.
+    """Format field names as a list for use in a sentence.
 
     >>> format_fields({"cents", "2"})
     'column 2 and cents'

@@ -343,7 +343,7 @@ class ProgramCheck:
         return run, run_findings(run, baseline, self._name, episodes[0].seed)
 
     def _suggest_late_option(self, findings: Iterable[Finding]) -> list[str]:
-        """Return the limit of a loss in a program that may keep unfinished work in a server."""
+        """Suggest `--late` after a loss if the program may keep unfinished work in a server."""
         usage = self._baseline.usage
         has_server = usage.servers or any(name != SQLITE for name in usage.stores)
         if self._options.late or not has_server or all(f.anomaly != "lost" for f in findings):

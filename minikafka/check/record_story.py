@@ -75,7 +75,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
     """Return the story of the anomaly's record, oldest line first.
 
     Args:
-        name: of the application.
+        name: the name of the application.
     """
     record = anomaly.record
     episode, end_s = run.episode_of(anomaly.name, record)

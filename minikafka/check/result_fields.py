@@ -104,7 +104,7 @@ def differing_fields(runs: Sequence[Sequence[AppResult]]) -> set[str]:
 def are_all_totals_higher(
     expected: Sequence[AppResult], actual: Sequence[AppResult], ignored: Collection[str]
 ) -> bool:
-    """Return True if each expected result has a found one that differs only in higher numbers.
+    """Return True if each expected result has an actual one that differs only in higher numbers.
 
     A record that is processed twice has this effect on counts and totals.
     """
@@ -138,14 +138,14 @@ def non_numeric_shape(result: AppResult, ignored: Collection[str]) -> object:
 
 
 def is_total(result: AppResult, ignored: Collection[str]) -> bool:
-    """Return True if a result has a number other than 0 and 1, which a count of attempts has."""
+    """Return True if a result contains a number other than 0 and 1, which may count attempts."""
     return bool(set(_split_numeric_fields(result, ignored)[1]) - {0, 1})
 
 
 def _split_numeric_fields(
     result: AppResult, ignored: Collection[str]
 ) -> tuple[object, list[float]]:
-    """Return the fields that are not numbers, and the sizes of the numbers."""
+    """Return the non-numeric fields, and the absolute values of the numeric fields."""
     shape: list[tuple[str, str | None]] = [("", result.sink)]
     numbers = []
     for name, value in sorted(fields_of(result).items()):

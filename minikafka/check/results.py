@@ -49,7 +49,7 @@ class AppResult(Struct, frozen=True):
 
     Args:
         position: its sink, and its offset or its number there.
-        key: of a record; the method and the path of a request.
+        key: the key of a record, or the method and the path of a request.
         headers: a line `NAME=VALUE` for each header of a record.
         undecoded: if the value is only raw bytes, `NO_SCHEMA` or the error of its schema.
     """
@@ -62,12 +62,12 @@ class AppResult(Struct, frozen=True):
 
     @property
     def sink(self) -> str:
-        """The topic, or the name of another source."""
+        """The topic that contains the result, or the name of a sink outside Kafka."""
         return self.position.topic
 
     @property
     def text(self) -> str:
-        """All parts that can have the id of an input record."""
+        """The key, value and headers as one text, which is searched for the ids of input records."""
         return f"{self.key or ''}\n{self.value}\n{self.headers}"
 
     @property

@@ -116,7 +116,7 @@ def run_findings(
     """Return the findings of a run, each cause once for each episode.
 
     Args:
-        name: of the application, for the stories.
+        name: the name of the application, for the stories.
         assigned: the result of `assign_results_to_records`, if the runner has added to it.
     """
     judge = _Judge(
@@ -326,7 +326,7 @@ class _Judge:
         )
 
     def _counters_end_higher(self) -> bool:
-        """Return True if keys are updated, and end too high. Their other values then tell nothing."""
+        """Return True if the results update keys, and the final values are higher than expected."""
         baseline = self._baseline
         expected = last_result_per_key(baseline.results)
         if baseline.compare != "all" or 2 * len(expected) > len(baseline.results):
@@ -398,7 +398,7 @@ class _Judge:
 
 
 def _timeline_marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:
-    """Return the steps for a picture; of a long run, only some of those of other records."""
+    """Return the marks for the report's timeline. In a long run, other records are sampled."""
     every = len(steps) // MARKS_MAX + 1
     return [
         (round(step.at_s, 4), step.kind, record in step.records)

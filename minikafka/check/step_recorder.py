@@ -128,7 +128,7 @@ class StepRecorder:
     def trigger_at_step(
         self, kind: StepKind, act: Callable[[], None], nth: int = 1
     ) -> Iterator[Callable[[], bool]]:
-        """Act directly after a step; the value returns True when that has happened."""
+        """Call `act` after the nth step of a kind. Yield a function that returns True from then on."""
         left = nth
 
         def on_step(step: RunStep) -> None:

@@ -17,7 +17,7 @@ Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
 
 
 class Progress:
-    """Receives the progress of a check. This class ignores it."""
+    """Receives progress updates from a check. This base class ignores them."""
 
     def expect(self, total: int) -> None:
         """Set the number of episodes."""
@@ -43,7 +43,7 @@ class JudgedRun(NamedTuple):
 
 
 class ApplicationFailed(AssertionError):
-    """An application loses, repeats or misreads records. The message has their stories.
+    """The application lost, repeated or misread records. The message shows their history.
 
     Attributes:
         findings: one for each cause.
@@ -70,7 +70,7 @@ class Verdict:
         seconds: the time that the check took.
         interrupted: True if a signal ended the check, so that the application has not passed.
         episodes: the faults that took place in each episode of a program, by its name.
-        is_shared: True for the verdict in a file, whose commands leave out all doubtful values.
+        is_shared: True if the verdict is written to a file, so its commands hide possible secrets.
     """
 
     options: CheckOptions
@@ -97,7 +97,7 @@ class Verdict:
 
     @property
     def summary(self) -> str:
-        """For example `24 runs in 20 s: 3 records lost in 2 runs`."""
+        """The summary line, for example `24 runs in 20 s: 3 records lost in 2 runs`."""
         unit = "episode" if len(self.episodes) > self.runs else "run"
         total = format_count(max(self.runs, len(self.episodes)), unit)
         outcome = findings_summary(self.findings, unit=unit)
@@ -152,7 +152,7 @@ class Verdict:
         return "\n\n".join([f"{self.basis}\n{self.summary}", *stories, "\n".join(ending)])
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:
-        """Return the verdict with `***` for what `CheckOptions.password_mask` hides."""
+        """Return a copy of the verdict in which secrets are replaced with `***`."""
         mask = self.options.password_mask(is_shared=is_shared)
 
         def mask_secrets(finding: Finding) -> Finding:

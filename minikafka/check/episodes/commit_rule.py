@@ -61,7 +61,7 @@ class CommitRule:
         )
 
     async def is_broken(self) -> bool:
-        """Return True if a record was committed before a reading that lacks its result."""
+        """Return True if a committed record still has no result after the results are read again."""
         suspects = set(self.committed_without_result())
         if suspects:
             await self._run.results.read()
@@ -105,7 +105,7 @@ class CommitRule:
                 pause_s = max(READING_MAX_S, run.recorder.now() - began_s)
 
     def _read_offsets(self) -> None:
-        """Ask the coordinator, because the steps show a commit only with its response."""
+        """Read the offsets from the coordinator, because a commit is only recorded with its response."""
         for group in self._baseline.usage.groups:
             with suppress(KafkaError):  # the steps will show the commit
                 self._offsets.update(self._run.cluster.group(group).committed.items())

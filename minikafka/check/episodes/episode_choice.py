@@ -217,7 +217,7 @@ class EpisodeChoice:
         return not obstacles and faults <= set(self._options.faults)
 
     def _is_default(self, episode: Episode) -> bool:
-        """Return True for a generated episode that is worth its time in every check."""
+        """Return True if a generated episode runs by default."""
         if episode.sink is None:
             return True
         name, _, further_sink = episode.name.partition(".")

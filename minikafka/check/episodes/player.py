@@ -124,7 +124,7 @@ class EpisodePlayer:
         await stage.rule.watch(should_check_commits, confirm_loss_by_kill)
 
     async def _await_recovery(self, stage: Stage) -> bool:
-        """Return True when the program has all its results, and can meet the next episode."""
+        """Wait for the program to recover, and return True if it can start another episode."""
         run = self._run
         progress = run.progress
 

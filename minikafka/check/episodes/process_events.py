@@ -24,7 +24,7 @@ STEADY_GAP_S = 0.05
 def _kill_at_request(
     stage: Stage, api: str, *, nth: int, after: bool, topic: str | None = None
 ) -> Iterator[Callable[[], bool]]:
-    """Kill the program when a request arrives, which then takes effect or not."""
+    """Kill the program at the nth request. If `after` is True, that request takes effect."""
     left = nth
 
     def kill_on_nth_request() -> bool:
@@ -87,7 +87,7 @@ async def kill_at_commit(stage: Stage, *, after: bool) -> bool:
 async def _kill_at_timed_commit(
     stage: Stage, api: str, interval_s: float, *, after: bool
 ) -> bool:
-    """Keep the program busy at the next commit of its timer."""
+    """Feed the program steadily, and kill it at its next periodic commit."""
     run = stage.run
     count = max(stage.portions.backlog, stage.spare_count)
     lead_s = max(count * STEADY_GAP_S, min(1.0, stage.usage.step_s)) / 2
@@ -162,7 +162,7 @@ async def lose_disk(stage: Stage) -> bool:
 
 
 async def pause_past_session(stage: Stage) -> bool:
-    """Freeze the program in its work until the group has removed it and has gone on."""
+    """Suspend the program until its session expires and the group continues without it."""
     run = stage.run
     view = run.view
     supervisor = run.supervisor

@@ -39,7 +39,7 @@ class EpisodeSearch:
 
     Attributes:
         runs: the number of judged runs, without those that repeat an episode.
-        outcomes: of the episodes that have ended.
+        outcomes: the outcome of each completed episode.
         not_covered: why a fault did not take place, by its words.
     """
 
@@ -211,7 +211,7 @@ class EpisodeSearch:
         early = next((finding for finding in findings if finding.cause in EARLY_COMMITS), None)
 
         def with_simplest_cause(finding: Finding) -> Finding:
-            """A program that commits early without any error also does so after one."""
+            """Blame an early commit instead of error handling if it also occurs without errors."""
             if early and finding.cause in AFTER_ERROR and CONFIRMING_KILL in finding.faults:
                 return replace(finding, cause=early.cause, cures=early.cures)
             return finding

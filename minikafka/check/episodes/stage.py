@@ -86,7 +86,7 @@ class Stage:
 
     @property
     def spare_count(self) -> int:
-        """The number of records that the fault can use without taking the last two portions."""
+        """The number of records that the fault can use, leaving enough to observe the recovery."""
         count = max(0, len(self.run.feed.left) - 2 * self.portions.during)
         return min(count, 2 * self.portions.backlog) if self.run.plan.is_shared else count
 
@@ -103,7 +103,7 @@ class Stage:
         self.run.supervisor.terminate(delay_s)
 
     def is_idle(self) -> bool:
-        """Return True if the program has done what it is going to do with the records so far."""
+        """Return True if the program has stopped working on the records written so far."""
         run = self.run
         progress = run.progress
         if not self.has_input:
@@ -121,14 +121,14 @@ class Stage:
         )
 
     async def wait_until_idle(self, condition: Callable[[], object] = lambda: False) -> bool:
-        """Wait until a condition holds, and return True, or until the program is idle or ended."""
+        """Wait for a condition. Return False if the program becomes idle or is stopped first."""
         await self.run.wait_until(
             lambda: condition() or self.is_ended or self.run.is_idle or self.is_idle()
         )
         return bool(condition())
 
     async def wait_until(self, condition: Callable[[], object], seconds: float) -> bool:
-        """Wait until a condition holds, and return True, or until the check ends the program."""
+        """Wait for a condition. Return False on a timeout, or if the check stops the program."""
         await self.run.wait_until(lambda: condition() or self.is_ended, seconds)
         return bool(condition())
 
@@ -150,7 +150,7 @@ class Stage:
     async def write_until(
         self, has_fired: Callable[[], object], *, waits_s: float = 0.0
     ) -> bool:
-        """Write the backlog; return True if the fault has met it.
+        """Write the backlog, wait for the fault to fire, and return True if it did.
 
         Args:
             waits_s: the time for which the step may come after the program's work.
@@ -161,12 +161,12 @@ class Stage:
         )
 
     async def write_until_step(self, kind: StepKind) -> bool:
-        """Write the backlog; return True after the next step of a kind."""
+        """Write the backlog, wait for a step of this kind, and return True if one occurred."""
         with self.run.recorder.trigger_at_step(kind, lambda: None) as has_fired:
             return await self.write_until(has_fired)
 
     def draw_nth_write(self) -> int:
-        """Draw the write at which the fault of a seed comes, counted from 1."""
+        """Choose at random which write the fault hits, counted from 1."""
         per_run = len(self.baseline.results)
         if not self.has_input:
             return self.draws.randint(1, max(1, min(per_run // 2, 3)))

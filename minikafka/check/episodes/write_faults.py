@@ -1,4 +1,4 @@
-"""Gives one write of a backlog its fate, and causes the second event during the recovery."""
+"""Injects a fault into one write of a backlog, and triggers the second event during the recovery."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from minikafka.check.process.sqlite_sink import SqliteSink
 
 HOLD_S = 1.5
 """How long a write is held for the program to commit it, besides its commit interval and its time
-for a step. A right program never commits it, so only time can end this wait. The time covers the
+for a step. A correct program never commits it, so only time can end this wait. The time covers the
 timers that are too quick for the run without faults to show.
 """
 OUTAGE_S = 7.0
@@ -38,7 +38,7 @@ _ACTIONS: Mapping[str, Action] = {
 
 
 async def disturb_writes(stage: Stage) -> None:
-    """Play an episode that has a fate, and add the faults that took place to its report."""
+    """Play an episode with a write fault, and add the faults that fired to its report."""
     count = 0
     errors = stage.run.errors
     if not stage.episode.is_generated or stage.episode.fate == "outage":
@@ -55,7 +55,7 @@ async def disturb_writes(stage: Stage) -> None:
 
 
 async def _disturb_retry_topic_record(stage: Stage) -> int:
-    """Let a record that goes through a retry topic meet the fault alone, if there is one.
+    """Inject the fault for a single record that passes through a retry topic, if there is one.
 
     Otherwise the write that the fault meets never comes from the consumer of that topic.
     """
@@ -141,7 +141,7 @@ async def _release_held_writes(stage: Stage, gate: WriteGate) -> None:
 
 
 class _WriteFault:
-    """One fate and its second event.
+    """A fault that hits a write, and the second event that follows it.
 
     Args:
         count: the number of records in the backlog.
@@ -264,7 +264,7 @@ class _WriteFault:
         return await stage.wait_until(gate.has_fired, (stage.usage.commit_s or 0) + WORK_S)
 
     async def _trigger_second_event(self) -> bool:
-        """Keep the fate in force for its time; return True if the second event took place."""
+        """Trigger the second event while the write fault lasts, and return True if it occurred."""
         stage = self._stage
         episode = self._episode
         if episode.event == "kill":
@@ -295,7 +295,7 @@ class _WriteFault:
         return episode.event == "error" and self._gate.count > 1
 
     async def _terminate_program(self) -> bool:
-        """Let the writes wait until the program exits, or for as long as it usually has to exit."""
+        """Send SIGTERM, and hold the writes until the program exits or its grace period is over."""
         run = self._run
         if run.supervisor.is_ending or len(run.supervisor.exits) > self._exits:
             return False
@@ -395,7 +395,7 @@ class _WriteFault:
     # --- SQLite, whose lock shows no write ---------------------------------------------------------
 
     async def _feed_under_sqlite_lock(self) -> bool:
-        """Return True if the program got a record under the lock, which must cause a write."""
+        """Lock SQLite and write the backlog. Return True if the lock blocks the program's results."""
         run = self._run
         assert isinstance(self._sink, SqliteSink)
         if not await run.wait_until(self._sink.try_lock, OUTAGE_S):
@@ -412,7 +412,7 @@ class _WriteFault:
         return is_delivered and await self._is_blocked()
 
     async def _is_blocked(self) -> bool:
-        """Return False if results appear in spite of the lock, so that they are somewhere else."""
+        """Return False if results appear despite the SQLite lock, so they are stored elsewhere."""
         is_locked = self._kind == "sqlite" and not self._gate.is_open
         if is_locked and await self._read_results() != self._rows:
             why = "results appeared while the SQLite files in {dir} were locked"

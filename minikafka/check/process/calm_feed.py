@@ -11,7 +11,7 @@ FEED_S = 0.5
 """The time in which a paced portion of the input is written."""
 FEED_STEPS = 50
 SINGLE_S = 1.0
-"""The longest wait for the result of a single record, beside the program's time for a step."""
+"""The longest wait for the result of a single record, besides the program's time for a step."""
 SINGLE_RECORDS_MAX = 200  # each record costs a wait for its results
 PROBES = 2
 """The commit of the first probe can follow its result by chance. It then shows the timer's phase."""
@@ -59,7 +59,7 @@ async def _feed_extra_records(run: ProgramRun, portion: int) -> None:
 
 
 async def feed_gradually(run: ProgramRun, count: int, seconds: float) -> None:
-    """Write records over some time."""
+    """Write `count` records, spread evenly over `seconds`."""
     steps = min(count, FEED_STEPS)
     for step in range(steps):
         await run.feed.write(count * (step + 1) // steps - count * step // steps)

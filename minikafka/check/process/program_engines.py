@@ -16,7 +16,7 @@ POLL_S = 0.05
 
 
 async def gather_all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
-    """Run coroutines at the same time; if one fails, end the others first."""
+    """Run coroutines concurrently. If one fails, cancel the others and then raise its error."""
     tasks = [asyncio.create_task(work) for work in works]
     try:
         if tasks:
@@ -27,7 +27,7 @@ async def gather_all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
 
 
 async def cancel_and_wait(tasks: Collection[asyncio.Task[Any]]) -> None:
-    """Cancel tasks, and wait for their end, whatever they raise."""
+    """Cancel the tasks and wait for them to finish, ignoring their errors."""
     for task in tasks:
         task.cancel()
     await asyncio.gather(*tasks, return_exceptions=True)

@@ -84,7 +84,7 @@ class ProgramFeed:
         return False
 
     async def close(self) -> None:
-        """Give up the records that are still on their way."""
+        """Abandon the records that are still in flight."""
 
     async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:
         if not at_once:
@@ -97,7 +97,7 @@ class ProgramFeed:
         await asyncio.gather(*map(self._write_and_track, batches.values()))
 
     def end_input(self) -> None:
-        """Judge no further records. The next ones take the place of the spare records."""
+        """End the judged input. The unwritten records become the first spare records."""
         self._spare = deque([*self.left, *self._spare][: len(self._spare)])
         self.left.clear()
 
@@ -117,7 +117,7 @@ class ProgramFeed:
         self._recorder.add("aborted", (record.name,))
 
     async def write_unparsable(self, like: InputRecord) -> None:
-        """Write a record that is neither text nor JSON, Avro or Protobuf, into another's partition."""
+        """Write a record that is not valid text, JSON, Avro or Protobuf to the partition of `like`."""
         bad = InputRecord("", like.topic, like.partition, None, BAD_VALUE)
         (offset,) = await self._write([bad])
         position = Position(like.topic, like.partition, offset)

@@ -45,7 +45,7 @@ class ProcessTree(ChildProcess):
 
     @property
     def is_program_found(self) -> bool:
-        """True if `find_program` has found it."""
+        """True if `find_program` has identified the program's processes."""
         return bool(self._mains)
 
     @property
@@ -103,7 +103,7 @@ class ProcessTree(ChildProcess):
         """Yield the addresses of the servers that the program uses.
 
         Args:
-            ports: of the servers that belong to the check.
+            ports: the ports of the servers that belong to the check.
         """
         for process in self._program_processes():
             with ProcessFamily.ignore_exited():

@@ -173,7 +173,7 @@ class ProgramRun:
 
     @property
     def is_idle(self) -> bool:
-        """True if a whole start of the program has ended without progress on the input so far."""
+        """True if the program exits when it has no input, and its last launch made no progress."""
         exits = self._exits
         return (
             self._ends_when_idle
@@ -182,7 +182,7 @@ class ProgramRun:
         )
 
     def extend_deadline(self, seconds: float) -> None:
-        """Add time in which the program cannot work to the limit of the run."""
+        """Extend the run's deadline, to allow for time in which the program cannot work."""
         self._limit_s += seconds
 
     @property
@@ -290,7 +290,7 @@ class ProgramRun:
         return run
 
     async def close(self) -> None:
-        """End the program, whatever it does."""
+        """Kill the program, and close the feed, the result reader and the HTTP receiver."""
         await self.supervisor.stop_all()
         await self.feed.close()
         await self.results.close()

@@ -44,7 +44,7 @@ class ProgramSupervisor:
         on_line: called with the descriptor and each line of the program's output.
 
     Attributes:
-        clock: for every wait whose end decides something.
+        clock: measures the timeouts that affect the verdict.
         started_s: when the latest instance was started.
         exits: the exit codes with which the only instance has ended by itself.
     """
@@ -71,7 +71,7 @@ class ProgramSupervisor:
 
     @property
     def instance_count(self) -> int:
-        """The number of instances that have not been seen to end."""
+        """The number of instances that have not been reaped yet."""
         return len(self._instances)
 
     @property
@@ -87,7 +87,7 @@ class ProgramSupervisor:
         )
 
     def output(self) -> list[str]:
-        """Return the last lines of a stream with errors, stderr first, and those of the relays."""
+        """Return the program's last output, preferably a stream with errors, and any relay errors."""
         streams = [self._lines[2] or self._lines[1], self._lines[1]]
         lines = next(
             (stream for stream in streams if any(map(ERROR.search, stream))), streams[0]
@@ -209,7 +209,7 @@ class ProgramSupervisor:
         await self._context.cluster.clock.advance(self._view.timeout_s)
 
     async def stop_all(self, *, in_order: bool = False) -> None:
-        """End all instances, and wait for their end. This is no step of the run.
+        """Kill all instances and wait for them to exit, without recording a step.
 
         Args:
             in_order: send SIGTERM first, so that the program can write what it still has.

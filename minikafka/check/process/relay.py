@@ -29,8 +29,8 @@ class Relay(GatedSink):
     """Passes connections from 127.0.0.1 on to one server.
 
     Attributes:
-        port: for the program.
-        command_port: for the user's commands, which no fault may disturb.
+        port: the port to which the program connects.
+        command_port: the port for the user's commands, which no fault may disturb.
         names_record: returns True if data contains the id of an input record.
         is_used: True if the program has sent data through the relay.
         knows_protocol: True if the relay can answer the program's writes with an error.

@@ -58,7 +58,7 @@ async def run_context(
 
     Args:
         number: the value of `{run}`.
-        replicas: of the topics. One is enough, and faster, if no broker fails.
+        replicas: the replication factor. One is enough, and faster, if no broker fails.
 
     Raises:
         CheckImpossible: the cluster cannot start.
@@ -115,11 +115,11 @@ class RunContext:
 
     Attributes:
         registry: None if the run has no schema registry.
-        values: of the placeholders that all instances of the program share.
-        ports: of the brokers.
+        values: the values of the placeholders that all instances of the program share.
+        ports: the ports of the brokers.
         relays: by the names of their placeholders. Placeholders for one server share a relay.
-        timeout_s: for the work of a run, and for each command.
-        start_timeout_s: for each start of the program.
+        timeout_s: the time limit for the work of a run, and for each command.
+        start_timeout_s: the time limit for each start of the program.
     """
 
     def __init__(

@@ -42,7 +42,7 @@ class RunProgress:
 
     Args:
         baseline: None for the first run.
-        timeout_s: for the work of the run.
+        timeout_s: the time limit for the work of the run.
         late_s: the value of `--late`.
         is_shared: True if the run may end before it has all records of the baseline.
 
@@ -177,7 +177,7 @@ class RunProgress:
 
     @property
     def may_be_only_slow(self) -> bool:
-        """True if results are missing, and the program does not show that it has gone on."""
+        """True if results are missing, but nothing shows that the program has moved past them."""
         lacking = self.records_lacking_results()
         if SOME_RESULT in lacking:
             return self.first_unfinished_record() is not None
@@ -235,7 +235,7 @@ class RunProgress:
     def _has_moved_past_missing_records(
         self, lacking: Sequence[str], baseline: Baseline
     ) -> bool:
-        """Return True if later records have results, and no running process has a lacking one."""
+        """Return True if later records have results, and no running process holds a missing record."""
         inputs = self._recorder.inputs
         proven = [n for n in self.canaries if baseline.sink_lacking_results(n, {}) is not None]
         return bool(proven) and not any(
@@ -244,7 +244,7 @@ class RunProgress:
         )
 
     def _first_run_idle_timeout_s(self) -> float:
-        """Return the limit of silence for the run that shows what the program does."""
+        """Return the idle timeout for the first run, which has no baseline yet."""
         counted = self._results.counted
         is_finished = self.has_caught_up and self.first_unfinished_record() is None
         usage = self._recorder.usage

@@ -30,7 +30,7 @@ class RunResults:
         log: the stream whose lines are results even without ids, or None.
 
     Attributes:
-        results: of the last reading.
+        results: the results of the last reading.
         counted: those of them that show progress.
         read_s: when the last reading began.
         quickest_s: the duration of the quickest reading.
@@ -80,7 +80,7 @@ class RunResults:
             self._reading = asyncio.create_task(self.read())
 
     async def close(self) -> None:
-        """End a reading in the background."""
+        """Cancel the background read, if there is one."""
         reading = self._reading
         self._reading = None
         if reading is not None:

@@ -1,4 +1,4 @@
-"""The places to which a program writes, and the gate at which a fault meets their writes."""
+"""The sinks to which a program writes, and the gate that injects faults into those writes."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Disturbance: TypeAlias = AbstractContextManager[Callable[[], bool]]
 
 
 class WriteGate:
-    """Gives each write to a sink the next of some actions.
+    """Decides what happens to each write to a sink, by following a sequence of actions.
 
     Args:
         read_results: shows a sink whether a write has been stored.
@@ -99,7 +99,7 @@ class WriteGate:
 
 
 class Sink:
-    """A place to which the program writes.
+    """A destination of the program's writes, such as a topic or a database.
 
     Args:
         name: for stories, for example `the topic invoices`.
@@ -133,7 +133,7 @@ _PRODUCE_RULES: Mapping[Action, Mapping[str, Any]] = {
 
 
 class TopicSink(Sink):
-    """A topic. A connection serves one request at a time, so only other brokers can pass a write."""
+    """An output topic. A held write blocks its connection, but not writes to other brokers."""
 
     def __init__(self, cluster: AsyncCluster, topic: str) -> None:
         super().__init__(f"the topic {topic}")
