@@ -39,7 +39,7 @@ from minikafka.selftest.mutations.voter import VOTER_MUTATIONS
 __all__ = ["MUTATIONS", "Mutation", "mutated", "planted_bug"]
 
 
-def _answer_at_once(self: Any, buffers: Any) -> None:
+def _respond_immediately(self: Any, buffers: Any) -> None:
     connection = self._connection
     if connection.closed or self not in connection._slots:
         return
@@ -48,8 +48,8 @@ def _answer_at_once(self: Any, buffers: Any) -> None:
         connection._transport.writelines(buffers)
 
 
-def _answers_out_of_order() -> list[Patch]:
-    return [(Slot, "answer", _answer_at_once), (Connection, "mute", lambda self: None)]
+def _responds_out_of_order() -> list[Patch]:
+    return [(Slot, "answer", _respond_immediately), (Connection, "mute", lambda self: None)]
 
 
 MUTATIONS: dict[str, Mutation] = {
@@ -59,7 +59,7 @@ MUTATIONS: dict[str, Mutation] = {
     "answers-out-of-order": Mutation(
         "a broker overlaps requests, and sends each response as soon as it is ready",
         ("W1",),
-        _answers_out_of_order,
+        _responds_out_of_order,
     ),
     **MOVING_MUTATIONS,
     **COMPACTION_MUTATIONS,
@@ -102,6 +102,6 @@ def mutated(mutation_id: str | None) -> Iterator[None]:
         ValueError: there is no such planted bug.
     """
     with contextlib.ExitStack() as planted:
-        for each in () if mutation_id is None else planted_bug(mutation_id).patches():
-            planted.enter_context(patch.object(*each))
+        for replacement in () if mutation_id is None else planted_bug(mutation_id).patches():
+            planted.enter_context(patch.object(*replacement))
         yield

@@ -11,7 +11,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, replacing, wi
 
 
 @replacing(compaction, "_should_retain")
-def _takes_the_newest(record: Any, newest: Any, expired: bool) -> bool:
+def _drops_newest_record_of_key(record: Any, newest: Any, expired: bool) -> bool:
     key, offset, _, _ = record
     dropped: bool = offset >= newest.get(key, offset)
     return not dropped
@@ -37,9 +37,9 @@ def _compacts_beyond_the_watermark() -> list[Patch]:
 
     def backlog(log: Any, now_timestamp_ms: int) -> Backlog:
         count = len(log.segments) - 1
-        news = log.compacted_to < log.segments[count].base_offset
-        found = real_backlog(log, now_timestamp_ms)
-        return found._replace(segments=count, ratio=1.0 if news else 0.0)
+        has_new_records = log.compacted_to < log.segments[count].base_offset
+        result = real_backlog(log, now_timestamp_ms)
+        return result._replace(segments=count, ratio=1.0 if has_new_records else 0.0)
 
     def replace(self: Any, sources: Any, batches: Any) -> bool:
         items = self._segments.items
@@ -56,7 +56,7 @@ COMPACTION_MUTATIONS: dict[str, Mutation] = {
     "compaction-takes-the-newest": with_groups(
         "compaction keeps the oldest record of each key",
         ("S4",),
-        _takes_the_newest,
+        _drops_newest_record_of_key,
         ("clock_skew",),
         ancestor="definition of cleanup.policy=compact",
         compacted=True,

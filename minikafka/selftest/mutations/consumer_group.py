@@ -14,15 +14,15 @@ from minikafka.selftest.mutations.group import answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
-def _grants_what_is_to_be_given_up() -> list[Patch]:
+def _assigns_partitions_pending_revocation() -> list[Patch]:
     def claim(self: Any, member: Any) -> None:
-        for place in partition_pairs(member.assigned):
-            self.owners[place] = member.member_id
+        for partition in partition_pairs(member.assigned):
+            self.owners[partition] = member.member_id
 
     def release(self: Any, member: Any) -> None:
-        for place in () if member is None else partition_pairs(member.assigned):
-            if self.owners.get(place) == member.member_id:
-                del self.owners[place]
+        for partition in () if member is None else partition_pairs(member.assigned):
+            if self.owners.get(partition) == member.member_id:
+                del self.owners[partition]
 
     return [
         (ConsumerGroup, "_claim_partitions", claim),
@@ -30,7 +30,7 @@ def _grants_what_is_to_be_given_up() -> list[Patch]:
     ]
 
 
-def _fences_once() -> list[Patch]:
+def _never_retries_fencing() -> list[Patch]:
     def expect_again(table: Any, group_id: str, member_ids: Any, now: Any) -> None:
         """Give the members no new session."""
 
@@ -40,7 +40,7 @@ def _fences_once() -> list[Patch]:
     ]
 
 
-def expect_first_session(table: Any, group: Any, member: Any, now: Any) -> None:
+def schedule_session_timeout_once(table: Any, group: Any, member: Any, now: Any) -> None:
     """Start the session of a member, and never extend it."""
     from minikafka.core.groups.fencing import schedule_session_timeout
 
@@ -48,8 +48,8 @@ def expect_first_session(table: Any, group: Any, member: Any, now: Any) -> None:
         schedule_session_timeout(table, group, member, now)
 
 
-def _does_not_hear_heartbeats() -> list[Patch]:
-    return [(consumer_heartbeat, "schedule_session_timeout", expect_first_session)]
+def _never_extends_sessions() -> list[Patch]:
+    return [(consumer_heartbeat, "schedule_session_timeout", schedule_session_timeout_once)]
 
 
 _consumers = partial(with_groups, protocol="consumer", ancestor="KIP-848")
@@ -59,7 +59,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "M80": _consumers(
         "a partition is assigned before its previous owner has given it up",
         ("G5",),
-        _grants_what_is_to_be_given_up,
+        _assigns_partitions_pending_revocation,
         ("member_kill", "member_pause"),
     ),
     "revocation-unawaited": _consumers(
@@ -89,12 +89,12 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "consumer-unheard": _consumers(
         "heartbeats of the consumer protocol do not extend a session",
         ("G6",),
-        _does_not_hear_heartbeats,
+        _never_extends_sessions,
     ),
     "fencing-once": _consumers(
         "a silent member stays if its removal cannot be appended at once",
         ("L7",),
-        _fences_once,
+        _never_retries_fencing,
         ("refused_removal", "member_pause"),
         config={"min.insync.replicas": 3, "replica.lag.time.max.ms": 2_000},
         ancestor="CoordinatorTimer, retry",

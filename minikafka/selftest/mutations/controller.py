@@ -28,17 +28,19 @@ def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
             return replace(record, leader_epoch=old.leader_epoch)
         return record
 
-    def lenient(self: Any, record: Any) -> None:
+    def apply_without_epoch_check(self: Any, record: Any) -> None:
         """Apply the record with its wrong epoch. The real check would crash the brokers."""
         partitions = self._topic_for_update(record.topic_id).partitions
         old = partitions[record.partition]
-        gone = record.replicas and any(each not in record.replicas for each in old.replicas)
+        gone = record.replicas and any(
+            replica not in record.replicas for replica in old.replicas
+        )
         right = old.leader_epoch + (record.leader != old.leader or bool(gone))
         apply(self, replace(record, leader_epoch=right))
         taken = partitions[record.partition]
         partitions[record.partition] = replace(taken, leader_epoch=record.leader_epoch)
 
-    table = {**image_builder._APPLY, PartitionChanged: lenient}
+    table = {**image_builder._APPLY, PartitionChanged: apply_without_epoch_check}
     return [
         (leadership, "_partition_change_record", _changed),
         (image_builder, "_APPLY", table),
@@ -65,7 +67,7 @@ def _ignores_the_partition_epoch(
     return real(image, sender, partition, known)
 
 
-def _registers_beside_a_living_broker() -> list[Patch]:
+def _accepts_duplicate_registration() -> list[Patch]:
     real = Controller.register_broker
 
     def register_broker(self: Any, command: Any, now_ms: int) -> Any:
@@ -144,7 +146,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M94": Mutation(
         "a broker can register again while its previous registration is not fenced",
         ("C7",),
-        _registers_beside_a_living_broker,
+        _accepts_duplicate_registration,
         ("kill",),
         ancestor="KIP-631",
     ),

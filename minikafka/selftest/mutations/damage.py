@@ -12,12 +12,14 @@ from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
 
 
-def _cuts_damaged_logs() -> list[Patch]:
+def _truncates_damaged_logs() -> list[Patch]:
     return [(mended_start, "set_damage_aside", lambda *arguments: False)]
 
 
 def _overlooks_holes() -> list[Patch]:
-    return [(each, "read_holes", lambda storage, name: ()) for each in (repairing, segments)]
+    return [
+        (module, "read_holes", lambda storage, name: ()) for module in (repairing, segments)
+    ]
 
 
 @wrapping(StoredLogs, "_load")
@@ -46,7 +48,7 @@ def _deletes_whole_directories() -> list[Patch]:
     ]
 
 
-def _verifies_nothing() -> list[Patch]:
+def _skips_log_verification() -> list[Patch]:
     def verification(log: Any) -> Iterator[int]:
         log.unverified_below = 0
         yield 0
@@ -80,7 +82,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-cut": Mutation(
         "a starting broker cuts its log at a damaged batch",
         ("S6", "R3"),
-        _cuts_damaged_logs,
+        _truncates_damaged_logs,
         ("damage_after_all_stop", "changed_log", "short_log"),
         ancestor="Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018",
         profile="disks",
@@ -109,7 +111,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-stays": Mutation(
         "a running broker neither looks for damage nor repairs it",
         ("L12", "L4"),
-        _verifies_nothing,
+        _skips_log_verification,
         ("changed_log",),
         profile="files",
     ),

@@ -22,7 +22,7 @@ def _truncates_to_watermark(real: Any, self: Any, partition: Any, state: Any) ->
 
 
 @wrapping(EpochCache, "end_offset_for")
-def _looks_up_offsets_alone(
+def _echoes_requested_epoch(
     real: Any, self: Any, epoch: int, log_end_offset: int
 ) -> tuple[int, int]:
     known, end = real(self, epoch, log_end_offset)
@@ -47,7 +47,9 @@ def _serves_any_epoch_in_sessions(
 
 
 @wrapping(ReplicaFetcher, "_apply_partition_response")
-def _believes_before_truncating(real: Any, self: Any, followed: Any, result: Any) -> Any:
+def _advances_watermark_before_truncating(
+    real: Any, self: Any, followed: Any, result: Any
+) -> Any:
     follower = followed.partition.follower
     if follower is not None and result.diverging_epoch is not None and not result.error_code:
         log = follower.log
@@ -55,7 +57,7 @@ def _believes_before_truncating(real: Any, self: Any, followed: Any, result: Any
     return real(self, followed, result)
 
 
-def _takes_late_answers() -> list[Patch]:
+def _accepts_stale_fetch_responses() -> list[Patch]:
     always = property(lambda self: 0, lambda self, number: None)
     return [(Followed, "valid_from", always)]
 
@@ -85,7 +87,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M02": Mutation(
         "a leader returns the end offset of an epoch without the epoch that it belongs to",
         ("R1", "R14", "R16", "R17", "inconsistent-offsets"),
-        _looks_up_offsets_alone,
+        _echoes_requested_epoch,
         ("kill", "isolate", "clean_restart"),
         ancestor="KIP-279",
         tier=1,
@@ -122,7 +124,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M14": Mutation(
         "a follower takes over the high watermark before it truncates its log",
         ("R2", "R7", "R19"),
-        _believes_before_truncating,
+        _advances_watermark_before_truncating,
         ("isolate", "flap", "pause"),
         ancestor="KAFKA-14704",
         acks=1,
@@ -131,7 +133,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M15": Mutation(
         "a follower appends the response to an earlier fetch",
         ("R17", "R1", "R13"),
-        _takes_late_answers,
+        _accepts_stale_fetch_responses,
         ("late_answer",),
         ancestor="KAFKA-7786, KAFKA-13207",
         tier=1,

@@ -58,7 +58,7 @@ def _lets_any_generation_commit(real: Any, table: Any, command: Any, now: Any) -
 
 
 @wrapping(GroupCoordinatorRunner, "_load")
-def _loads_backwards(real: Any, self: Any) -> None:
+def _replays_log_backwards(real: Any, self: Any) -> None:
     forwards = PartitionLog.batches
     with patch.object(PartitionLog, "batches", lambda log: reversed(list(forwards(log)))):
         real(self)
@@ -93,8 +93,8 @@ def _hands_out_former_assignments() -> list[Patch]:
 
 
 @wrapping(rebalance, "complete_join_phase", membership)
-def _keeps_who_is_late(real: Any, table: Any, group: Any, now: Any) -> Any:
-    late = [each for each in group.members.values() if each.awaiting_join is None]
+def _keeps_members_that_did_not_rejoin(real: Any, table: Any, group: Any, now: Any) -> Any:
+    late = [member for member in group.members.values() if member.awaiting_join is None]
     decision = real(table, group, now)
     for member in late:
         group.members.setdefault(member.member_id, member)
@@ -102,7 +102,7 @@ def _keeps_who_is_late(real: Any, table: Any, group: Any, now: Any) -> Any:
 
 
 @wrapping(ClassicGroup, "replace_static")
-def _keeps_who_was_replaced(
+def _keeps_replaced_static_member(
     real: Any, self: Any, instance_id: str, old_id: str, new_id: str
 ) -> Any:
     old = self.members[old_id]
@@ -123,13 +123,13 @@ def _lets_offsets_of_members_expire(table: Any, known: Any, group: Any, now: Any
 
 
 @wrapping(rebalance, "build_join_answer", membership)
-def _tells_leaders_of_some(real: Any, group: Any, member_id: str) -> Any:
+def _sends_leader_partial_member_list(real: Any, group: Any, member_id: str) -> Any:
     answer = real(group, member_id)
     return replace(answer, members=answer.members[:1])
 
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
-def _believes_before_writing(real: Any, self: Any, decision: Any, answer: Any) -> None:
+def _applies_records_before_append(real: Any, self: Any, decision: Any, answer: Any) -> None:
     if decision.on_commit is None:
         self.coordinator.commit(decision.records)
     real(self, decision, answer)
@@ -147,7 +147,9 @@ def answers_before_committing(
 
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
-def _answers_what_writes_nothing(real: Any, self: Any, decision: Any, answer: Any) -> None:
+def _serves_reads_from_uncommitted_state(
+    real: Any, self: Any, decision: Any, answer: Any
+) -> None:
     if decision.records:
         real(self, decision, answer)
     else:
@@ -174,7 +176,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M76": with_groups(
         "a coordinator keeps the first record of each key when it loads its log",
         ("G4", "G1"),
-        _loads_backwards,
+        _replays_log_backwards,
         ("coordinator_kill",),
         ancestor="KAFKA-5600, KAFKA-8069",
         tier=1,
@@ -196,7 +198,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "late-member-stays": with_groups(
         "a member that does not rejoin in time stays in the group with its partitions",
         ("G5",),
-        _keeps_who_is_late,
+        _keeps_members_that_did_not_rejoin,
         ("member_pause", "member_kill"),
         ancestor="KIP-62",
     ),
@@ -210,7 +212,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "replaced-member-stays": with_groups(
         "the previous member with an instance id stays in the group",
         ("G7",),
-        _keeps_who_was_replaced,
+        _keeps_replaced_static_member,
         ("member_kill",),
         ancestor="KIP-345",
     ),
@@ -228,13 +230,13 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "leader-hears-of-one": with_groups(
         "the leader of a group receives only one member",
         ("G9",),
-        _tells_leaders_of_some,
+        _sends_leader_partial_member_list,
         ancestor="KIP-62",
     ),
     "offset-before-log": with_groups(
         "a coordinator returns an offset before it is in the log",
         ("G4",),
-        _believes_before_writing,
+        _applies_records_before_append,
         ("coordinator_kill", "coordinator_cut"),
         ancestor="KIP-848",
     ),
@@ -247,7 +249,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "heartbeat-unawaited": with_groups(
         "a coordinator responds at once if it has nothing to append, with uncommitted state",
         ("G4",),
-        _answers_what_writes_nothing,
+        _serves_reads_from_uncommitted_state,
         ancestor="KIP-848",
     ),
 }

@@ -33,7 +33,7 @@ def _fails_some_fetches() -> list[Patch]:
 
 
 @wrapping(ClassicGroup, "check_member")
-def _looks_up_removed_members(
+def _raises_for_removed_member(
     real: Any, self: Any, member_id: str, instance_id: str | None
 ) -> None:
     if instance_id is not None:
@@ -41,12 +41,12 @@ def _looks_up_removed_members(
     self.members[member_id]
 
 
-def _looks_up_groups_without_offsets() -> list[Patch]:
+def _raises_for_group_without_offsets() -> list[Patch]:
     return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
 
 
 @wrapping(k27_write_txn_markers, "_reject_late_marker")
-def _looks_up_silent_producers(
+def _raises_for_unknown_producer(
     real: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
 ) -> None:
     log = broker.replicas.get_leader_partition(*topic_partition).log
@@ -61,17 +61,17 @@ HANDLER_MUTATIONS: dict[str, Mutation] = {
     "heartbeat-key-error": with_groups(
         "a heartbeat of a removed member fails with a KeyError",
         ("W4",),
-        _looks_up_removed_members,
+        _raises_for_removed_member,
     ),
     "offsets-key-error": with_groups(
         "a group without committed offsets causes a KeyError",
         ("W4", "G4"),
-        _looks_up_groups_without_offsets,
+        _raises_for_group_without_offsets,
     ),
     "marker-key-error": transactional(
         "a marker causes a KeyError in a partition without records of its producer",
         ("W4", "L6"),
-        _looks_up_silent_producers,
+        _raises_for_unknown_producer,
         ("awkward_producer", "application_pause"),
     ),
 }

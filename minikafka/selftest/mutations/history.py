@@ -35,17 +35,19 @@ def _ignores_broker_epochs(real: Any, image: Any, new_isr: Any) -> Any:
 
 
 @wrapping(ReplicaManager, "_become_leader")
-def _notes_epochs_at_the_first_append(real: Any, self: Any, partition: Any, state: Any) -> None:
+def _caches_epoch_only_at_first_append(
+    real: Any, self: Any, partition: Any, state: Any
+) -> None:
     real(self, partition, state)
     partition.log.epochs.truncate_from_end(partition.log.log_end_offset)
 
 
 @replacing(Compaction, "_compact_marker")
-def _drops_markers_with_their_records_left(self: Any, batch: Any) -> Any:
+def _compacts_markers_too_early(self: Any, batch: Any) -> Any:
     return None if batch.next_offset < self._log.log_end_offset else batch
 
 
-def _keeps_its_log_start() -> list[Patch]:
+def _never_advances_follower_log_start() -> list[Patch]:
     def low_watermark(replicas: Any, partition: Any) -> int:
         return int(partition.log.log_start_offset)
 
@@ -72,7 +74,7 @@ def _overlooks_new_subscriptions(real: Any, join: Any, member: Any) -> Any:
 
 
 @wrapping(TransactionMetadata, "with_partitions")
-def _keeps_the_first_start_time(real: Any, self: Any, *arguments: Any) -> Any:
+def _reuses_first_transaction_start_time(real: Any, self: Any, *arguments: Any) -> Any:
     after = real(self, *arguments)
     has_begun = self.start_timestamp_ms > 0
     return replace(after, start_timestamp_ms=self.start_timestamp_ms) if has_begun else after
@@ -81,11 +83,13 @@ def _keeps_the_first_start_time(real: Any, self: Any, *arguments: Any) -> Any:
 @wrapping(GroupCoordinatorRunner, "_decode_batch")
 def _loads_no_tombstones(real: Any, self: Any, batch: Any) -> list[Any]:
     records = real(self, batch)
-    return [each for each in records if not isinstance(each, GroupMetadata) or each.value]
+    return [
+        record for record in records if not isinstance(record, GroupMetadata) or record.value
+    ]
 
 
 @wrapping(k02_list_offsets, "_find_by_timestamp")
-def _skips_the_exact_time(real: Any, log: Any, timestamp: int) -> Any:
+def _skips_exact_timestamp_match(real: Any, log: Any, timestamp: int) -> Any:
     return real(log, timestamp + 1 if timestamp > 0 else timestamp)
 
 
@@ -105,28 +109,28 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "epoch-at-first-append": Mutation(
         "a new leader notes its epoch only with its first batch",
         ("R15",),
-        _notes_epochs_at_the_first_append,
+        _caches_epoch_only_at_first_append,
         ("flap", "kill"),
         ancestor="KAFKA-7415",
     ),
     "marker-compacted-early": Mutation(
         "compaction removes a marker while records of its transaction remain",
         ("T6", "T7", "P4", "A1", "R21"),
-        _drops_markers_with_their_records_left,
+        _compacts_markers_too_early,
         ancestor="KIP-98",
         profile="admin",
     ),
     "deleted-records-return": Mutation(
         "DeleteRecords moves the log start offset of the leader alone",
         ("A1",),
-        _keeps_its_log_start,
+        _never_advances_follower_log_start,
         ancestor="KIP-107",
         profile="admin",
     ),
     "log-start-returns": Mutation(
         "a new leader serves the records that DeleteRecords has removed",
         ("R22",),
-        _keeps_its_log_start,
+        _never_advances_follower_log_start,
         ("kill", "controlled_restart"),
         ancestor="KIP-107",
         profile="upkeep",
@@ -153,7 +157,7 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "transaction-times-out-early": Mutation(
         "the timeout of a transaction counts from the start of the producer's first one",
         ("A2",),
-        _keeps_the_first_start_time,
+        _reuses_first_transaction_start_time,
         ancestor="definition of transaction.timeout.ms",
         profile="admin",
     ),
@@ -167,7 +171,7 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "offset-after-the-time": Mutation(
         "ListOffsets skips the record that has exactly the requested time",
         ("A3",),
-        _skips_the_exact_time,
+        _skips_exact_timestamp_match,
         ancestor="KIP-79",
         profile="admin",
     ),

@@ -23,23 +23,23 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(CoordinatorRunner, "read_stable")
-def _reads_before_it_waits(real: Any, self: Any, query: Any) -> Any:
+def _reads_offsets_before_pending_commits(real: Any, self: Any, query: Any) -> Any:
     self._check_active()
-    found = query(self.coordinator)
-    return real(self, lambda coordinator: found)
+    result = query(self.coordinator)
+    return real(self, lambda coordinator: result)
 
 
 @wrapping(ProducerIds, "next")
-async def _stores_the_next_id_late(real: Any, self: Any) -> Any:
-    found = await real(self)
-    self._next = found
+async def _races_on_next_producer_id(real: Any, self: Any) -> Any:
+    producer_id = await real(self)
+    self._next = producer_id
     await asyncio.sleep(0)
-    self._next = found + 1
-    return found
+    self._next = producer_id + 1
+    return producer_id
 
 
 @wrapping(ProducerStates, "_apply_marker")
-def _forgets_the_next_transaction(real: Any, self: Any, batch: Any) -> None:
+def _clears_verification_on_marker(real: Any, self: Any, batch: Any) -> None:
     real(self, batch)
     self.verifications.pop(batch.producer_id, None)
 
@@ -63,14 +63,14 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "offsets-read-early": with_groups(
         "a coordinator reads the offsets before it waits for commits, and responds after that",
         ("G4",),
-        _reads_before_it_waits,
+        _reads_offsets_before_pending_commits,
         ("offset_reader", "member_pause"),
         ancestor="KIP-447",
     ),
     "producer-id-race": transactional(
         "two producers that ask at the same time get the same producer id",
         ("P7", "C10"),
-        _stores_the_next_id_late,
+        _races_on_next_producer_id,
         ("busy_broker", "application_kill"),
         ancestor="KIP-730",
     ),
@@ -84,7 +84,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "marker-forgets-next": transactional(
         "a marker cancels the verification of the next transaction's first batch",
         ("P1", "T5", "exactly-once", "atomicity"),
-        _forgets_the_next_transaction,
+        _clears_verification_on_marker,
         ("busy_broker", "slow_link"),
         ancestor="KIP-890",
         survives=(

@@ -33,11 +33,11 @@ def _ignores_watermark(end: int, watermark: int, start: int) -> bool:
 
 
 @replacing(PartitionLeader, "_is_waited_for")
-def _counts_committed_isr(self: Any, replica: int, progress: Any, now_ms: int) -> bool:
+def _ignores_pending_isr(self: Any, replica: int, progress: Any, now_ms: int) -> bool:
     return replica in self.isr
 
 
-def _counts_a_majority() -> list[Patch]:
+def _advances_watermark_on_majority() -> list[Patch]:
     def maybe_advance(self: Any, now_ms: int) -> bool:
         ends = [self.log.log_end_offset]
         ends += [progress.log_end_offset for progress in self.progress.values()]
@@ -52,7 +52,7 @@ def _counts_a_majority() -> list[Patch]:
 
 
 @replacing(PartitionLeader, "maybe_advance_high_watermark")
-def _moves_under_min_isr(self: Any, now_ms: int) -> bool:
+def _advances_watermark_under_min_isr(self: Any, now_ms: int) -> bool:
     log = self.log
     lowest = log.log_end_offset
     for replica, progress in self.progress.items():
@@ -71,7 +71,7 @@ def _writes_under_min_isr(
 
 
 @wrapping(IsrChanges, "maybe_request_change")
-def _shrinks_by_itself(real: Any, self: Any, partition: Any) -> None:
+def _shrinks_isr_without_controller(real: Any, self: Any, partition: Any) -> None:
     real(self, partition)
     leader = partition.leader
     if leader is not None and leader.pending_isr is not None:
@@ -79,23 +79,25 @@ def _shrinks_by_itself(real: Any, self: Any, partition: Any) -> None:
 
 
 @wrapping(ReplicaManager, "_become_follower")
-def _goes_on_leading(real: Any, self: Any, partition: Any, state: Any) -> None:
+def _keeps_leading_when_deposed(real: Any, self: Any, partition: Any, state: Any) -> None:
     if partition.leader is None:
         real(self, partition, state)
 
 
 @replacing(IsrChanges, "_on_failure")
-def _forgets_to_ask_again(self: Any, change: Any, code: Any) -> None:
+def _never_retries_alter_partition(self: Any, change: Any, code: Any) -> None:
     """Leave the ISR change pending, regardless of the controller's response."""
 
 
 @replacing(leader, "is_caught_up")
-def _drops_the_idle(end: int, leader_end: int, caught_up: int, now: int, lag_max: int) -> bool:
+def _evicts_idle_followers_from_isr(
+    end: int, leader_end: int, caught_up: int, now: int, lag_max: int
+) -> bool:
     return now - caught_up <= lag_max
 
 
 @wrapping(FollowerProgress, "on_fetch")
-def _keeps_the_slow(
+def _keeps_lagging_followers_in_isr(
     real: Any, self: Any, offset: int, start: int, end: int, epoch: int, now_ms: int
 ) -> Any:
     moved = real(self, offset, start, end, epoch, now_ms)
@@ -123,7 +125,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M10": Mutation(
         "the high watermark waits for the recorded ISR, not for the requested one",
         ("R4", "R5", "R6", "lost-write"),
-        _counts_committed_isr,
+        _ignores_pending_isr,
         ("late_controller", "kill", "isolate"),
         ancestor="KIP-497",
         tier=1,
@@ -132,7 +134,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M11": Mutation(
         "the high watermark waits for a majority, as in Raft",
         ("R4", "R6", "lost-write"),
-        _counts_a_majority,
+        _advances_watermark_on_majority,
         ("slow_link", "isolate"),
         ancestor="Raft's rule instead of the ISR's",
         tier=1,
@@ -140,7 +142,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M12": Mutation(
         "the high watermark moves while the ISR is smaller than min.insync.replicas",
         ("R6", "R19"),
-        _moves_under_min_isr,
+        _advances_watermark_under_min_isr,
         ("isolate", "kill"),
         ancestor="KAFKA-15583",
         tier=1,
@@ -166,7 +168,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M19": Mutation(
         "a leader removes members from its ISR before the controller does",
         ("R10", "R4", "R5", "lost-write"),
-        _shrinks_by_itself,
+        _shrinks_isr_without_controller,
         ("isolate", "partition"),
         ancestor="Jepsen on Kafka 0.8 (2013)",
         tier=1,
@@ -175,7 +177,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M20": restless(
         "a deposed leader continues to lead",
         ("W3", "R8", "R1", "R2"),
-        _goes_on_leading,
+        _keeps_leading_when_deposed,
         ("pause", "flap"),
         ancestor="KIP-320",
         acks=1,
@@ -183,7 +185,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M33": Mutation(
         "a requested ISR that was refused or lost stays in flight for ever",
         ("L4",),
-        _forgets_to_ask_again,
+        _never_retries_alter_partition,
         ("lost_wish",),
         ancestor="KAFKA-12751",
         patience_s=45.0,  # a lost fetch takes replica.socket.timeout.ms, even without the bug
@@ -192,7 +194,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M34": Mutation(
         "a leader removes a member at the end of the log from the ISR, because it did not fetch",
         ("R10",),
-        _drops_the_idle,
+        _evicts_idle_followers_from_isr,
         ("isolate", "pause", "partition"),
         ancestor="KAFKA-7152",
         config={"broker.session.timeout.ms": 18_000, "replica.lag.time.max.ms": 2_000},
@@ -200,7 +202,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M35": Mutation(
         "a member that fetches counts as caught up, however far it is behind",
         ("R10",),
-        _keeps_the_slow,
+        _keeps_lagging_followers_in_isr,
         ("narrow_link", "slow_link"),
         ancestor="KIP-16",
         config={"replica.lag.time.max.ms": 2_000},

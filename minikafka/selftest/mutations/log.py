@@ -20,7 +20,7 @@ def _ignores_topic_id(storage: Any, name: str, topic_id: Any, now_ms: int) -> No
 
 
 @wrapping(PartitionLog, "_open")
-def _commits_by_restarting(real: Any, self: Any) -> None:
+def _starts_with_watermark_at_log_end(real: Any, self: Any) -> None:
     real(self)
     self.high_watermark = self.log_end_offset
 
@@ -56,7 +56,7 @@ def _deletes_beyond_watermark() -> list[Patch]:
 
 
 @replacing(file_batches, "check_crc", received_batches)
-def _trusts_the_disk(batch: Any) -> None:
+def _skips_crc_check(batch: Any) -> None:
     """Accept the batch without checking its CRC."""
 
 
@@ -76,7 +76,7 @@ def _keeps_a_torn_tail(
 
 
 @replacing(FailStopStorage, "append")
-def _goes_on_after_an_error(self: Any, name: str, data: Any) -> int:
+def _ignores_write_errors(self: Any, name: str, data: Any) -> int:
     try:
         position: int = self._storage.append(name, data)
     except OSError:
@@ -100,7 +100,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M30": Mutation(
         "after a restart, everything in the log counts as committed",
         ("R7", "R19"),
-        _commits_by_restarting,
+        _starts_with_watermark_at_log_end,
         ("kill",),
         ancestor="definition of the high watermark",
         tier=1,
@@ -130,7 +130,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M39": Mutation(
         "recovery and followers do not check checksums",
         ("S2", "R21", "R1"),
-        _trusts_the_disk,
+        _skips_crc_check,
         ("bit_rot",),
         ancestor="KAFKA-14104",
     ),
@@ -145,7 +145,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M41": Mutation(
         "a broker continues after a failed write",
         ("S3", "R11", "R21"),
-        _goes_on_after_an_error,
+        _ignores_write_errors,
         ("disk_error", "kill"),
         ancestor="KAFKA-10778",
     ),

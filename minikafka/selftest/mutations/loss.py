@@ -7,23 +7,25 @@ from typing import Any
 from minikafka.core.log import recovery, segments
 from minikafka.core.replication.progress import FollowerProgress
 from minikafka.selftest.mutations.mutation import Mutation, transactional, wrapping
-from minikafka.selftest.mutations.transaction_coordinator import accepts_late_ends
+from minikafka.selftest.mutations.transaction_coordinator import accepts_late_end_txn
 
 
 @wrapping(segments, "load_segments")
 def _drops_torn_files(real: Any, storage: Any, log_name: str, *more: Any) -> Any:
-    found, lost = real(storage, log_name, *more)
+    loaded, lost = real(storage, log_name, *more)
     internal = log_name.startswith("__cluster_metadata")
-    if internal or not lost or not found or lost[0].file != found[-1].name:
-        return found, lost
-    torn = found.pop()
+    if internal or not lost or not loaded or lost[0].file != loaded[-1].name:
+        return loaded, lost
+    torn = loaded.pop()
     size = storage.size(lost[0].file)
     whole = recovery.LostPart(torn.name, 0, size, torn.base_offset, is_torn=True)
-    return found, [whole, *lost[1:]]
+    return loaded, [whole, *lost[1:]]
 
 
 @wrapping(FollowerProgress, "on_fetch")
-def _counts_what_was_once_there(real: Any, self: Any, fetch_offset: int, *more: int) -> Any:
+def _never_lowers_follower_end_offset(
+    real: Any, self: Any, fetch_offset: int, *more: int
+) -> Any:
     return real(self, max(fetch_offset, self.log_end_offset), *more)
 
 
@@ -38,14 +40,14 @@ LOSS_MUTATIONS: dict[str, Mutation] = {
     "lost-tail-counts": Mutation(
         "a leader counts what a follower had before it lost the end of its log",
         ("R6", "R9", "R4"),
-        _counts_what_was_once_there,
+        _never_lowers_follower_end_offset,
         ("power_loss",),
         ancestor="KIP-903",
     ),
     "late-end-amid-losses": transactional(
         "a late EndTxn ends the next transaction, while another topic has lost records",
         ("atomicity", "read-committed", "T2", "T3", "T5"),
-        accepts_late_ends,
+        accepts_late_end_txn,
         ("application_pause", "unclean_topic"),
         ancestor="KAFKA-17754, KIP-890",
     ),

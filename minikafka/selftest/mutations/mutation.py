@@ -1,5 +1,4 @@
-"""The description of a planted bug: what it replaces, its origin, and the trials that expose
-it.
+"""Defines a planted bug: what it replaces, its origin, and the trials that expose it.
 
 The bugs are in the other files of this folder; `all_mutations` has them all by id.
 """
@@ -99,7 +98,7 @@ def replacing(owner: Any, name: str, *importers: Any) -> _Planting:
     Args:
         importers: modules that have imported the name, and get the replacement too.
     """
-    return lambda function: lambda: [(each, name, function) for each in (owner, *importers)]
+    return lambda function: lambda: [(target, name, function) for target in (owner, *importers)]
 
 
 def returning(
@@ -120,7 +119,7 @@ def wrapping(owner: Any, name: str, *importers: Any) -> _Planting:
         def replacement(*arguments: Any, **named: Any) -> Any:
             return with_real(*arguments, **named)
 
-        return [(each, name, replacement) for each in (owner, *importers)]
+        return [(target, name, replacement) for target in (owner, *importers)]
 
     return lambda function: partial(patches, function)
 

@@ -18,7 +18,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, restless, ret
 
 
 @wrapping(PartitionLog, "append_as_follower")
-def _known_by_the_leader_alone(
+def _skips_producer_state_on_followers(
     real: Any, self: Any, batches: Any, committed_below: int = 0
 ) -> None:
     with patch.object(self, "producers", ProducerStates()):
@@ -26,7 +26,7 @@ def _known_by_the_leader_alone(
 
 
 @wrapping(PartitionLeader, "append")
-def _noted_before_it_is_written(
+def _updates_producer_state_on_failed_append(
     real: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
 ) -> Any:
     try:
@@ -40,15 +40,15 @@ def _noted_before_it_is_written(
         raise
 
 
-def _knows_the_last_batch_alone() -> list[Patch]:
+def _deduplicates_only_last_batch() -> list[Patch]:
     return [(producer_state, "BATCHES_KEPT", 1)]
 
 
-_takes_any_sequence = returning(producer_state, "_check_sequence", None)
+_accepts_any_sequence = returning(producer_state, "_check_sequence", None)
 
 
 @wrapping(producer_state.ProducerStates, "validate")
-def _takes_any_epoch(real: Any, self: Any, batch: Any, origin: Any) -> Any:
+def _accepts_stale_producer_epoch(real: Any, self: Any, batch: Any, origin: Any) -> Any:
     entry = self.entries.get(batch.producer_id)
     if entry is not None and batch.producer_epoch < entry.producer_epoch:
         return None
@@ -56,10 +56,10 @@ def _takes_any_epoch(real: Any, self: Any, batch: Any, origin: Any) -> Any:
 
 
 def _writes_duplicates() -> list[Patch]:
-    return [*returning(ProducerEntry, "duplicate_of", None)(), *_takes_any_sequence()]
+    return [*returning(ProducerEntry, "duplicate_of", None)(), *_accepts_any_sequence()]
 
 
-def _gives_ids_again() -> list[Patch]:
+def _reuses_producer_ids() -> list[Patch]:
     real = Controller.allocate_producer_ids
     counted: dict[Any, int] = {}
 
@@ -73,7 +73,9 @@ def _gives_ids_again() -> list[Patch]:
 
 
 @wrapping(PartitionLog, "append_as_follower")
-def _follower_judges(real: Any, self: Any, batches: Any, committed_below: int = 0) -> None:
+def _validates_sequences_on_followers(
+    real: Any, self: Any, batches: Any, committed_below: int = 0
+) -> None:
     known = dict.fromkeys(self.producers.entries)
     for batch in batches:
         if batch.producer_id >= 0 and batch.base_sequence >= 0:
@@ -87,7 +89,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M43": restless(
         "followers do not update the producer state from the batches that they copy",
         ("P4", "P1", "P5"),
-        _known_by_the_leader_alone,
+        _skips_producer_state_on_followers,
         ("flap", "kill"),
         ancestor="KIP-98",
         tier=1,
@@ -96,7 +98,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M45": Mutation(
         "a leader updates the producer state before it appends the batch",
         ("R11", "P1", "P4", "P5"),
-        _noted_before_it_is_written,
+        _updates_producer_state_on_failed_append,
         ("isolate", "kill", "pipelined_producer"),
         ancestor="KAFKA-6683",
         tier=1,
@@ -105,7 +107,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M46": Mutation(
         "a leader detects only the last batch of a producer as a duplicate",
         ("P4", "P1"),
-        _knows_the_last_batch_alone,
+        _deduplicates_only_last_batch,
         ("pipelined_producer", "kill"),
         ancestor="KAFKA-5494",
         tier=1,
@@ -113,7 +115,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M47": Mutation(
         "a leader accepts any sequence number as the next one",
         ("P1",),
-        _takes_any_sequence,
+        _accepts_any_sequence,
         ("pipelined_producer",),
         ancestor="KIP-98",
         tier=1,
@@ -121,14 +123,14 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M51": Mutation(
         "a controller assigns producer ids from the start again",
         ("C10", "P7"),
-        _gives_ids_again,
+        _reuses_producer_ids,
         ("kill", "pipelined_producer"),
         ancestor="KIP-730",
     ),
     "M53": Mutation(
         "a follower refuses a new producer whose first sequence number is not 0",
         ("L4",),
-        _follower_judges,
+        _validates_sequences_on_followers,
         ("pipelined_producer", "kill", "isolate", "reassign"),
         ancestor="KAFKA-6003",
         config={"log.initial.task.delay.ms": 300, "log.retention.check.interval.ms": 300},
@@ -144,7 +146,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "former-epoch-writes": Mutation(
         "a producer can write with a former epoch",
         ("P3",),
-        _takes_any_epoch,
+        _accepts_stale_producer_epoch,
         ("pipelined_producer",),
         ancestor="KIP-98",
     ),

@@ -50,32 +50,32 @@ def _commits_records_of_older_epochs(self: Any, current: int) -> int:
 
 
 @wrapping(QuorumMachine, "on_fetch_response")
-def _fetches_on_before_it_is_durable(real: Any, self: Any, **fields: Any) -> Any:
+def _fetches_before_flushing(real: Any, self: Any, **fields: Any) -> Any:
     with patch.object(self, "log", UnflushedLog(self.log)):
         return real(self, **fields)
 
 
 @wrapping(QuorumMachine, "_resign")
-def _leads_without_being_heard(real: Any, self: Any, now_ms: int) -> None:
+def _ignores_check_quorum_timeout(real: Any, self: Any, now_ms: int) -> None:
     until_ms = self.leadership.quorum_deadline_ms()
     if until_ms is None or now_ms < until_ms:
         real(self, now_ms)  # a shutdown or removal, not a quorum timeout
 
 
 @wrapping(machine, "may_grant")
-def _would_vote_against_a_heard_leader(real: Any, request: Any, **known: Any) -> Any:
+def _grants_pre_vote_despite_live_leader(real: Any, request: Any, **known: Any) -> Any:
     return real(request, **{**known, "heard_leader": False})
 
 
 @wrapping(AppliedMetadata, "apply_committed")
-def _applies_what_is_not_committed(real: Any, self: Any) -> None:
+def _applies_uncommitted_metadata(real: Any, self: Any) -> None:
     committed = Proxy(self._log, high_watermark=self._log.log_end_offset)
     with patch.object(self, "_log", committed):
         real(self)
 
 
 @wrapping(QuorumMachine, "start")
-def _leads_on_after_a_restart(
+def _keeps_leading_after_restart(
     real: Any, self: Any, now_ms: int, now_timestamp_ms: int = -1
 ) -> Any:
     if self.state.leader_id != self.node_id or len(self.voters) == 1:
@@ -91,7 +91,7 @@ def _knows_voters_by_id_only(self: Any, node_id: int, directory_id: Any) -> bool
     return same
 
 
-def _truncates_what_is_committed() -> list[Patch]:
+def _truncates_committed_records() -> list[Patch]:
     def truncation_target(log: Any, epoch: int, end_offset: int) -> int:
         own_epoch, own_end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         target: int = min(own_end, end_offset) if own_epoch == epoch else max(own_end, 0)
@@ -105,21 +105,22 @@ def _truncates_what_is_committed() -> list[Patch]:
 
 
 def _changes_voters_too_early() -> list[Patch]:
-    def unchecked(*args: Any) -> None:
+    def accept_any_change(*args: Any) -> None:
         """Accept every change of the voters."""
 
-    return [(duties, "check_ready", unchecked), (duties, "check_change", unchecked)]
+    return [
+        (duties, "check_ready", accept_any_change),
+        (duties, "check_change", accept_any_change),
+    ]
 
 
 @wrapping(SnapshotKeeper, "_write")
-def _snapshots_what_is_not_committed(
-    real: Any, self: Any, image: Any, timestamp_ms: int
-) -> None:
+def _overstates_snapshot_offset(real: Any, self: Any, image: Any, timestamp_ms: int) -> None:
     real(self, replace(image, offset=image.offset + 1), timestamp_ms)
 
 
 @wrapping(LogKeeper, "clean")
-def _deletes_the_snapshot_its_log_begins_with(
+def _deletes_snapshot_at_log_start(
     real: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
 ) -> None:
     before = self.log.log_start_offset
@@ -156,7 +157,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M85": Mutation(
         "a voter fetches the next records before the last ones are durable",
         ("K6", "R3"),
-        _fetches_on_before_it_is_durable,
+        _fetches_before_flushing,
         ("power_loss",),
         ancestor="KAFKA-13884, KAFKA-17332",
         tier=1,
@@ -164,35 +165,35 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M89": Mutation(
         "a leader continues without fetches from a majority",
         ("K15",),
-        _leads_without_being_heard,
+        _ignores_check_quorum_timeout,
         ("isolate",),
         ancestor="KAFKA-15489",
     ),
     "M90": hasty(
         "a follower with a live leader grants a pre-vote",
         ("K12",),
-        _would_vote_against_a_heard_leader,
+        _grants_pre_vote_despite_live_leader,
         ("isolate", "partition", "slow_link"),
         ancestor="KIP-996, KAFKA-17641",
     ),
     "M92": Mutation(
         "a broker applies metadata that is not committed",
         ("C8",),
-        _applies_what_is_not_committed,
+        _applies_uncommitted_metadata,
         ("isolate", "kill"),
         ancestor="KIP-500",
     ),
     "restarted-leader": hasty(
         "a restarted leader continues to lead in the same epoch",
         ("K10", "R1"),
-        _leads_on_after_a_restart,
+        _keeps_leading_after_restart,
         ("kill", "power_loss"),
         ancestor="KAFKA-10527",
     ),
     "M86": hasty(
         "a follower truncates committed records for a leader that lacks them after a disk replacement",
         ("R13", "R3", "R2", "K7"),
-        _truncates_what_is_committed,
+        _truncates_committed_records,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KAFKA-12460",
     ),
@@ -215,7 +216,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "snapshot-offset": Mutation(
         "the name of a snapshot has an offset that is too high by one",
         ("K14", "R1", "R14"),
-        _snapshots_what_is_not_committed,
+        _overstates_snapshot_offset,
         ("kill",),
         ancestor="KAFKA-14618",
         config=SNAPSHOTS,
@@ -223,7 +224,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "snapshot-start": Mutation(
         "a node deletes the snapshot that its log starts with",
         ("K14",),
-        _deletes_the_snapshot_its_log_begins_with,
+        _deletes_snapshot_at_log_start,
         ("kill",),
         ancestor="KIP-630",
         config=SNAPSHOTS,

@@ -23,17 +23,17 @@ def _keeps_follower_state(real: Any, self: Any, partition: Any, state: Any) -> N
 
 
 @wrapping(leadership, "maybe_complete_reassignment")
-def _ends_moves_early(real: Any, partition: Any, assignment: Any, isr: Any) -> Any:
+def _completes_reassignment_early(real: Any, partition: Any, assignment: Any, isr: Any) -> Any:
     target, left = real(partition, assignment, isr)
-    staying = [each for each in left if each not in target.removing]
+    staying = [replica for replica in left if replica not in target.removing]
     if not Assignment.of(target).in_progress or not staying:
         return target, left
-    replicas = tuple(each for each in target.replicas if each not in target.removing)
+    replicas = tuple(replica for replica in target.replicas if replica not in target.removing)
     return real(partition, Assignment(replicas), tuple(staying))
 
 
 @wrapping(replica_manager, "preferred_replica")
-def _sends_consumers_to_laggards(real: Any, leader: Any, *arguments: Any) -> Any:
+def _prefers_read_replicas_outside_isr(real: Any, leader: Any, *arguments: Any) -> Any:
     all_in_sync: Any = Proxy(leader, isr=leader.replicas)
     return real(all_in_sync, *arguments)
 
@@ -49,14 +49,14 @@ MOVING_MUTATIONS: dict[str, Mutation] = {
     "M28": Mutation(
         "a reassignment ends when one of its targets is in sync",
         ("C9",),
-        _ends_moves_early,
+        _completes_reassignment_early,
         ("reassign", "slow_link", "pause"),
         ancestor="KAFKA-15665",
     ),
     "M37": Mutation(
         "a leader redirects consumers to a replica outside the ISR",
         ("R16",),
-        _sends_consumers_to_laggards,
+        _prefers_read_replicas_outside_isr,
         ("isolate", "slow_link", "pause", "kill"),
         ancestor="KAFKA-14372",
         config={"replica.selector.class": RACK_AWARE},

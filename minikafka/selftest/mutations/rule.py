@@ -46,7 +46,7 @@ def _keeps_the_partition_epoch() -> list[Patch]:
             return record
         return replace(record, partition_epoch=old.partition_epoch)
 
-    def lenient(self: Any, record: Any) -> None:
+    def apply_without_epoch_check(self: Any, record: Any) -> None:
         """Apply the record with its wrong epoch. The real check would crash the brokers."""
         partitions = self._topic_for_update(record.topic_id).partitions
         right = partitions[record.partition].partition_epoch + 1
@@ -54,7 +54,7 @@ def _keeps_the_partition_epoch() -> list[Patch]:
         taken = partitions[record.partition]
         partitions[record.partition] = replace(taken, partition_epoch=record.partition_epoch)
 
-    table = {**image_builder._APPLY, PartitionChanged: lenient}
+    table = {**image_builder._APPLY, PartitionChanged: apply_without_epoch_check}
     return [
         (leadership, "_partition_change_record", _changed),
         (image_builder, "_APPLY", table),
@@ -66,12 +66,12 @@ def _leads_from_outside_its_isr(
     real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
     if new.leader in new.isr and len(new.isr) > 1 and new.leader != old.leader:
-        new = new._replace(isr=tuple(each for each in new.isr if each != new.leader))
+        new = new._replace(isr=tuple(replica for replica in new.isr if replica != new.leader))
     return real(topic_id, number, old, target, new)
 
 
 @wrapping(leadership, "_partition_change_record")
-def _keeps_the_isr_eligible(
+def _adds_isr_member_to_elr(
     real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
     if new.elr and new.isr:
@@ -80,7 +80,7 @@ def _keeps_the_isr_eligible(
 
 
 @wrapping(leadership, "eligible_leader_replicas")
-def _keeps_the_elr(
+def _never_clears_elr(
     real: Any, partition: Any, isr: Any, min_isr: int, unclean_shutdown: Any = ()
 ) -> Any:
     return real(partition, isr, len(isr) + 1, unclean_shutdown)
@@ -95,7 +95,7 @@ def _ends_every_epoch_at_the_log_end(
 
 
 @replacing(isr_changes.IsrChanges, "_on_failure")
-def _gives_a_wish_up_unanswered(self: Any, change: Any, code: Any) -> None:
+def _drops_pending_isr_on_failure(self: Any, change: Any, code: Any) -> None:
     change.leader.pending_isr = None
 
 
@@ -104,7 +104,7 @@ def _votes_twice(real: Any, request: Any, **known: Any) -> Any:
     return real(request, **{**known, "state": replace(known["state"], voted_id=-1)})
 
 
-def _counts_observers() -> list[Patch]:
+def _counts_observers_toward_majority() -> list[Patch]:
     real = Leadership.record_fetch
 
     def record_fetch(self: Any, replica: Any, offset: int, *more: Any) -> None:
@@ -152,7 +152,7 @@ def _stores_pre_votes(real: Any, self: Any, request: Any, now_ms: int) -> Any:
     return answer
 
 
-def _counts_what_its_leader_has_not_flushed() -> list[Patch]:
+def _counts_unflushed_leader_records() -> list[Patch]:
     append = QuorumMachine._append
     commit = QuorumMachine._commit
 
@@ -164,21 +164,21 @@ def _counts_what_its_leader_has_not_flushed() -> list[Patch]:
             """The log end offset, even if records are not flushed."""
             return int(self.log_end_offset)
 
-    def eager(real: Any) -> Any:
-        def called(self: Any, *arguments: Any) -> Any:
+    def with_unflushed_log(real: Any) -> Any:
+        def wrapper(self: Any, *arguments: Any) -> Any:
             with patch.object(self, "log", _Eager(self.log)):
                 return real(self, *arguments)
 
-        return called
+        return wrapper
 
     return [
-        (QuorumMachine, "_append", eager(append)),
-        (QuorumMachine, "_commit", eager(commit)),
+        (QuorumMachine, "_append", with_unflushed_log(append)),
+        (QuorumMachine, "_commit", with_unflushed_log(commit)),
     ]
 
 
 @replacing(log_keeper, "truncation_target")
-def _cuts_what_is_committed(log: Any, epoch: int, end_offset: int) -> int:
+def _truncates_whole_log_on_divergence(log: Any, epoch: int, end_offset: int) -> int:
     return int(log.log_start_offset)
 
 
@@ -200,7 +200,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "elr-in-isr": Mutation(
         "a member that stays in the ISR is in the ELR too",
         ("C2",),
-        _keeps_the_isr_eligible,
+        _adds_isr_member_to_elr,
         ("kill", "isolate"),
         ancestor="KIP-966",
         config={"min.insync.replicas": 3},
@@ -208,7 +208,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "elr-stays": Mutation(
         "the ELR keeps its members although the ISR is large enough",
         ("C2",),
-        _keeps_the_elr,
+        _never_clears_elr,
         ("kill", "isolate"),
         ancestor="KIP-966",
         config={"min.insync.replicas": 2},
@@ -232,7 +232,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "wish-forgotten": Mutation(
         "a leader forgets a requested ISR if the response is lost",
         ("R5",),
-        _gives_a_wish_up_unanswered,
+        _drops_pending_isr_on_failure,
         ("lost_wish",),
         ancestor="KIP-497",
         config={"replica.lag.time.max.ms": 1_000, "broker.session.timeout.ms": 9_000},
@@ -247,7 +247,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "observers-count": hasty(
         "observers count towards a majority",
         ("K6",),
-        _counts_observers,
+        _counts_observers_toward_majority,
         ELECTING,
         ancestor="KIP-595",
     ),
@@ -275,14 +275,14 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "leader-unflushed": Mutation(
         "the leader counts its records towards a majority before it has flushed them",
         ("K6", "R3"),
-        _counts_what_its_leader_has_not_flushed,
+        _counts_unflushed_leader_records,
         ("power_loss",),
         ancestor="KIP-595",
     ),
     "committed-cut": hasty(
         "a voter whose log diverges from the leader's drops its whole log",
         ("R13",),
-        _cuts_what_is_committed,
+        _truncates_whole_log_on_divergence,
         ELECTING,
         ancestor="KAFKA-12460",
     ),

@@ -74,10 +74,10 @@ class SearchResult:
     def as_dict(self) -> dict[str, object]:
         """Return the result as a dict for JSON."""
         replay = None if self.replay is None else self.replay._asdict()
-        found = {**asdict(self), "replay": replay}
+        data = {**asdict(self), "replay": replay}
         if not self.before:
-            del found["before"]
-        return found
+            del data["before"]
+        return data
 
     @classmethod
     def from_dict(cls, data: Mapping[str, object]) -> SearchResult:
@@ -116,7 +116,7 @@ def score_reports(reports: Iterable[Report], expected: Iterable[str]) -> SearchR
     return SearchResult(count, "", "", tuple(others))
 
 
-def soonest(
+def seed_with_earliest_violation(
     reports: Iterable[Report], expected: Iterable[str], known: RecordedSeed
 ) -> RecordedSeed:
     """Return the seed with the earliest violation in virtual time: `known`, or a report's."""
@@ -133,17 +133,19 @@ def score(
 ) -> SearchResult:
     """Run seeds from 0 until a rule finds the bug, then search for an earlier violation."""
     options: dict[str, Any] = {"seconds": SECONDS, "mutate": mutation_id}
-    with closing(run_seeds(_job(options), range(seeds_max), jobs=jobs)) as reports:
-        found = score_reports(reports, mutation.caught_by)
-    first = found.replay
-    if first is None or found.oracle == "liveness":
-        return found  # every seed detects a liveness bug only when the time limit expires
+    with closing(run_seeds(_trial_job(options), range(seeds_max), jobs=jobs)) as reports:
+        result = score_reports(reports, mutation.caught_by)
+    first = result.replay
+    if first is None or result.oracle == "liveness":
+        return result  # every seed detects a liveness bug only when the time limit expires
     options["until_s"] = first.virtual_s
-    with closing(run_seeds(_job(options), range(SOONER_SEEDS), jobs=jobs)) as reports:
-        return replace(found, replay=soonest(reports, mutation.caught_by, first))
+    with closing(run_seeds(_trial_job(options), range(SOONER_SEEDS), jobs=jobs)) as reports:
+        return replace(
+            result, replay=seed_with_earliest_violation(reports, mutation.caught_by, first)
+        )
 
 
-def _job(options: dict[str, Any]) -> Job:
+def _trial_job(options: dict[str, Any]) -> Job:
     return Job("minikafka.selftest.trial:run_trial", options, imports=("aiokafka",))
 
 
@@ -166,9 +168,11 @@ To run a bug yourself: `minikafka trials --seeds 0:200 --seconds {seconds:g} --m
 """
 
 
-def score_document(mutations: Mapping[str, Mutation], found: Mapping[str, SearchResult]) -> str:
+def score_document(
+    mutations: Mapping[str, Mutation], search_results: Mapping[str, SearchResult]
+) -> str:
     """Return the text of docs/maintainers/mutations.md."""
-    results = {name: found.get(name, SearchResult(0)) for name in sorted(mutations)}
+    results = {name: search_results.get(name, SearchResult(0)) for name in sorted(mutations)}
     caught = {name: result for name, result in results.items() if result.caught}
     seeds = sorted(result.seeds for result in caught.values()) or [0]
     first = [name for name in results if mutations[name].tier == 1]
@@ -184,8 +188,8 @@ def score_document(mutations: Mapping[str, Mutation], found: Mapping[str, Search
         **{kind: kinds.count(kind) for kind in ("rule", "liveness", "history")},
     )
     for name, result in results.items():
-        text += _row(name, mutations[name], result)
-    text += _planted_first(mutations, results)
+        text += _render_table_row(name, mutations[name], result)
+    text += _render_before_after_table(mutations, results)
     survivors = [name for name in results if name not in caught]
     if survivors:
         text += "\n## Not detected\n\n"
@@ -205,22 +209,22 @@ The bugs are {names}.
 """
 
 
-def _planted_first(
+def _render_before_after_table(
     mutations: Mapping[str, Mutation], results: Mapping[str, SearchResult]
 ) -> str:
     """Return the section on the bugs that are older than the rules which find them."""
-    chosen = {name: found for name, found in results.items() if found.before}
+    chosen = {name: result for name, result in results.items() if result.before}
     if not chosen:
         return ""
     return _PLANTED_FIRST.format(
         total=len(chosen),
-        before=sum(found.before != _NOT_FOUND for found in chosen.values()),
-        after=sum(found.caught for found in chosen.values()),
+        before=sum(result.before != _NOT_FOUND for result in chosen.values()),
+        after=sum(result.caught for result in chosen.values()),
         names=", ".join(f"`{name}`" for name in chosen),
     )
 
 
-def _row(name: str, mutation: Mutation, result: SearchResult) -> str:
+def _render_table_row(name: str, mutation: Mutation, result: SearchResult) -> str:
     faults = ", ".join(f"`{kind}`" for kind in mutation.kinds) or "any"
     rule = f"{result.rule} ({result.oracle})" if result.caught else "–"
     seeds = str(result.seeds) if result.caught else f"> {result.seeds}"

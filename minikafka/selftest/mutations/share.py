@@ -42,7 +42,7 @@ def _does_not_fence_leaders(real: Any, self: Any, command: Any, now: Any) -> Any
     return Decision((record,), None)
 
 
-def _goes_back_with_the_start() -> list[Patch]:
+def _lets_start_offset_regress() -> list[Patch]:
     real = ShareCoordinator.write
 
     def write(self: Any, command: Any, now: Any) -> Any:
@@ -52,10 +52,10 @@ def _goes_back_with_the_start() -> list[Patch]:
         return replace(decision, records=(replace(record, value=value),))
 
     # The start offset moves back only if a former leader retries a write.
-    return [(ShareCoordinator, "write", write), *_does_not_wait_for_what_is_on_its_way()]
+    return [(ShareCoordinator, "write", write), *_ignores_in_flight_state_writes()]
 
 
-def _does_not_wait_for_what_is_on_its_way() -> list[Patch]:
+def _ignores_in_flight_state_writes() -> list[Patch]:
     real = Persister.write
 
     async def write(self: Any, *arguments: Any) -> None:
@@ -65,27 +65,27 @@ def _does_not_wait_for_what_is_on_its_way() -> list[Patch]:
 
 
 @wrapping(SharePartition, "__init__")
-def _forgets_counts(
+def _resets_delivery_counts_on_load(
     real: Any, self: Any, start_offset: int, batches: Any = (), limits: Any = None
 ) -> None:
-    real(self, start_offset, [each._replace(delivery_count=0) for each in batches], limits)
+    real(self, start_offset, [batch._replace(delivery_count=0) for batch in batches], limits)
 
 
 @wrapping(SharePartition, "expire")
-def _ends_locks_early(real: Any, self: Any, now_ms: int) -> Any:
+def _expires_locks_early(real: Any, self: Any, now_ms: int) -> Any:
     return real(self, now_ms + 2_000)
 
 
 @wrapping(SharePartition, "_apply_acknowledge_type")
-def _ignores_renewals(real: Any, self: Any, each: Any, kind: int, *arguments: Any) -> None:
+def _ignores_renewals(real: Any, self: Any, in_flight: Any, kind: int, *arguments: Any) -> None:
     if kind != RENEW:
-        real(self, each, kind, *arguments)
+        real(self, in_flight, kind, *arguments)
 
 
 @wrapping(SharePartition, "_unlock_records")
-def _uncounts_releases(real: Any, self: Any, each: Any, state: Any) -> None:
-    each.delivery_count = 0
-    real(self, each, state)
+def _resets_delivery_count_on_release(real: Any, self: Any, in_flight: Any, state: Any) -> None:
+    in_flight.delivery_count = 0
+    real(self, in_flight, state)
 
 
 _shares = partial(with_groups, protocol="share", ancestor="KIP-932")
@@ -106,13 +106,13 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-start-back": _shares(
         "a late write moves the start offset of a share-partition back",
         ("G14",),
-        _goes_back_with_the_start,
+        _lets_start_offset_regress,
         ("reset", "slow_link"),
     ),
     "share-former-unheard": _shares(
         "a leader reads its share state while a write of its own is in transit",
         ("G11", "G13"),
-        _does_not_wait_for_what_is_on_its_way,
+        _ignores_in_flight_state_writes,
         ("reset", "slow_link"),
     ),
     "share-lock-kept": _shares(
@@ -123,7 +123,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
         ("G12",),
-        _ends_locks_early,
+        _expires_locks_early,
     ),
     "share-renewal-ignored": _shares(
         "a renewed lock ends when the original lock would have ended",
@@ -134,13 +134,13 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-count-forgotten": _shares(
         "a new leader starts to count deliveries from zero",
         ("G13",),
-        _forgets_counts,
+        _resets_delivery_counts_on_load,
         ("kill", "flap"),
     ),
     "share-release-uncounted": _shares(
         "a released record starts to count its deliveries from zero",
         ("G15",),
-        _uncounts_releases,
+        _resets_delivery_count_on_release,
     ),
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",

@@ -6,13 +6,13 @@ from functools import partial
 
 from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.groups.streams import streams_heartbeat, task_reconciliation
-from minikafka.selftest.mutations.consumer_group import expect_first_session
+from minikafka.selftest.mutations.consumer_group import schedule_session_timeout_once
 from minikafka.selftest.mutations.group import answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
-def _does_not_hear_heartbeats() -> list[Patch]:
-    return [(streams_heartbeat, "schedule_session_timeout", expect_first_session)]
+def _never_extends_sessions() -> list[Patch]:
+    return [(streams_heartbeat, "schedule_session_timeout", schedule_session_timeout_once)]
 
 
 _streams = partial(with_groups, profile="streams", protocol="streams", ancestor="KIP-1071")
@@ -34,7 +34,7 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "streams-unheard": _streams(
         "heartbeats of streams groups do not extend a session",
         ("G6",),
-        _does_not_hear_heartbeats,
+        _never_extends_sessions,
     ),
     "tasks-told-early": _streams(
         "a member receives its tasks when the coordinator has appended them",

@@ -26,7 +26,7 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-def accepts_late_ends() -> list[Patch]:
+def accepts_late_end_txn() -> list[Patch]:
     """Let an EndTxn with the previous epoch end a transaction that is ongoing."""
 
     return [(ending, "_V2_RETRY", ending._V1)]
@@ -39,7 +39,7 @@ def _times_out_without_fencing(self: Any, version: int, timestamp_ms: int) -> An
 
 
 @wrapping(TransactionCoordinator, "end_transaction")
-def _owes_what_is_not_committed(
+def _sends_markers_before_prepare_commits(
     real: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
     decision = real(self, command, new_producer_id, now)
@@ -49,13 +49,13 @@ def _owes_what_is_not_committed(
 
 
 @wrapping(TransactionCoordinator, "on_loaded")
-def _decides_anew(real: Any, self: Any, now: Any) -> None:
+def _aborts_prepared_commits_on_load(real: Any, self: Any, now: Any) -> None:
     real(self, now)
     self._owed = {key: replace(owed, committed=False) for key, owed in self._owed.items()}
 
 
 @wrapping(TransactionCoordinator, "on_loaded")
-def _forgets_what_is_owed(real: Any, self: Any, now: Any) -> None:
+def _drops_pending_markers_on_load(real: Any, self: Any, now: Any) -> None:
     real(self, now)
     self._owed.clear()
 
@@ -67,13 +67,13 @@ def _completes_twice(real: Any, self: Any, owed: Any, now: Any) -> Any:
 
 
 @wrapping(marker_sender, "outcome_of")
-def _completes_before_all_is_written(real: Any, code: Any) -> Any:
-    found = real(code)
-    return MarkerOutcome.NEEDLESS if found is MarkerOutcome.AGAIN else found
+def _never_retries_failed_markers(real: Any, code: Any) -> Any:
+    outcome = real(code)
+    return MarkerOutcome.NEEDLESS if outcome is MarkerOutcome.AGAIN else outcome
 
 
 @wrapping(transaction_coordinator, "initialize")
-def _begins_beside_another(
+def _initializes_without_fencing(
     real: Any, known: Any, command: Any, new_producer_id: Any, **options: Any
 ) -> Any:
     if known is not None and known.state is TransactionState.ONGOING:
@@ -81,7 +81,7 @@ def _begins_beside_another(
     return real(known, command, new_producer_id, **options)
 
 
-def _begins_before_all_is_marked() -> list[Patch]:
+def _begins_before_markers_are_written() -> list[Patch]:
     real = TransactionCoordinator.add_partitions
 
     def add_partitions(self: Any, command: Any, now: Any) -> Any:
@@ -102,7 +102,7 @@ def _begins_before_all_is_marked() -> list[Patch]:
 
 
 @wrapping(TransactionCoordinator, "init_producer_id")
-def _counts_epochs_that_are_not_written(
+def _bumps_epoch_before_append(
     real: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
     decision = real(self, command, new_producer_id, now)
@@ -119,7 +119,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M55": transactional(
         "a late EndTxn ends the next transaction",
         ("atomicity", "read-committed", "T2", "T3", "T5"),
-        accepts_late_ends,
+        accepts_late_end_txn,
         ("application_pause", "kill"),
         ancestor="KAFKA-17754, KIP-890",
         tier=1,
@@ -135,7 +135,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M59": transactional(
         "a coordinator sends markers before its decision is committed",
         ("T2",),
-        _owes_what_is_not_committed,
+        _sends_markers_before_prepare_commits,
         _DYING,
         ancestor="KIP-98",
         tier=1,
@@ -143,7 +143,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M60": transactional(
         "a new coordinator aborts a transaction that its predecessor has decided to commit",
         ("T2",),
-        _decides_anew,
+        _aborts_prepared_commits_on_load,
         _DYING,
         ancestor="KIP-98",
         tier=1,
@@ -158,7 +158,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M71": transactional(
         "a producer's epoch grows although nothing could be written",
         ("T9",),
-        _counts_epochs_that_are_not_written,
+        _bumps_epoch_before_append,
         ("kill", "application_kill", "isolate"),
         ancestor="KAFKA-9666",
         config={"transaction.state.log.min.isr": 3},
@@ -166,14 +166,14 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "transaction-owed-forgotten": transactional(
         "a new coordinator sends no markers for its predecessor's decisions",
         ("L6",),
-        _forgets_what_is_owed,
+        _drops_pending_markers_on_load,
         _DYING,
         ancestor="KIP-98",
     ),
     "transaction-complete-early": transactional(
         "a transaction completes without the marker of a partition that could not append it",
         ("T3", "L6"),
-        _completes_before_all_is_written,
+        _never_retries_failed_markers,
         ("kill", "flap"),
         ancestor="KIP-98",
         config=RESTLESS,
@@ -181,14 +181,14 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "transaction-begins-early": transactional(
         "a transaction starts while markers of the previous one are missing",
         ("T1", "T5", "T3"),
-        _begins_before_all_is_marked,
+        _begins_before_markers_are_written,
         ("isolate", "kill", "slow_link"),
         ancestor="KIP-98",
     ),
     "transaction-two-owners": transactional(
         "a second producer gets a transactional id while its transaction is ongoing",
         ("T10", "T1", "P7"),
-        _begins_beside_another,
+        _initializes_without_fencing,
         ("application_kill",),
         ancestor="KIP-98",
     ),

@@ -28,7 +28,7 @@ def _reads_open_transactions() -> list[Patch]:
 
 
 @wrapping(TransactionIndex, "end")
-def _counts_markers_that_may_be_lost(
+def _advances_lso_on_uncommitted_marker(
     real: Any, self: Any, *ended: Any, committed: bool
 ) -> None:
     real(self, *ended, committed=committed)
@@ -36,7 +36,7 @@ def _counts_markers_that_may_be_lost(
 
 
 @wrapping(PartitionLog, "_open")
-def _forgets_what_was_aborted(real: Any, self: Any) -> None:
+def _drops_aborted_index_on_restart(real: Any, self: Any) -> None:
     real(self)
     self.producers.transactions.aborted.clear()
     self.producers.transactions._last_offsets.clear()
@@ -48,7 +48,7 @@ def _shows_offsets_of_open_transactions(real: Any, self: Any, record: Any) -> An
 
 
 @wrapping(committed_offsets, "_check_committer")
-def _takes_offsets_of_former_members(real: Any, table: Any, command: Any, now: Any) -> None:
+def _accepts_offsets_of_former_members(real: Any, table: Any, command: Any, now: Any) -> None:
     if command.producer is None:
         real(table, command, now)
 
@@ -73,14 +73,14 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M64": transactional(
         "a transaction counts as ended before its marker is committed",
         ("T6",),
-        _counts_markers_that_may_be_lost,
+        _advances_lso_on_uncommitted_marker,
         ("isolate", "kill", "slow_link"),
         ancestor="KIP-98",
     ),
     "M66": transactional(
         "a restarted broker does not know which transactions were aborted",
         ("T7", "R21", "read-committed", "exactly-once"),
-        _forgets_what_was_aborted,
+        _drops_aborted_index_on_restart,
         ("kill", "flap"),
         ancestor="KAFKA-7866",
         tier=1,
@@ -111,7 +111,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M70": transactional(
         "the coordinator accepts transactional offsets from a former member",
         ("G3", "T13"),
-        _takes_offsets_of_former_members,
+        _accepts_offsets_of_former_members,
         ("application_pause",),
         ancestor="KIP-447",
         tier=1,

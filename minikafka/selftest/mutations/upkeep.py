@@ -63,7 +63,7 @@ def _expires_producers_in_transactions(
 
 
 @wrapping(TransactionMetadata, "_transition_to")
-def _counts_only_the_first_use(
+def _never_refreshes_last_update_time(
     real: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
 ) -> Any:
     if state is not TransactionState.EMPTY:
@@ -79,14 +79,14 @@ def _drops_tombstones_at_once(
 
 
 @wrapping(ShareCoordinator, "_update_or_snapshot_record")
-def _stores_only_the_last_change(
+def _snapshots_only_last_share_update(
     real: Any, self: Any, share: Any, command: Any, now: Any, leader_epoch: int
 ) -> Any:
-    found = real(self, share, command, now, leader_epoch)
-    if not isinstance(found, ShareSnapshot) or found.value is None:
-        return found
-    last = combine((), command.batches, found.value.start_offset)
-    return replace(found, value=replace(found.value, batches=last))
+    record = real(self, share, command, now, leader_epoch)
+    if not isinstance(record, ShareSnapshot) or record.value is None:
+        return record
+    last = combine((), command.batches, record.value.start_offset)
+    return replace(record, value=replace(record.value, batches=last))
 
 
 def _expires_producers_once() -> list[Patch]:
@@ -131,7 +131,7 @@ UPKEEP_MUTATIONS: dict[str, Mutation] = {
     "transactional-id-expires-in-use": _upkeep(
         "only InitProducerId counts as a use of a transactional id",
         ("T14",),
-        _counts_only_the_first_use,
+        _never_refreshes_last_update_time,
         ancestor="definition of transactional.id.expiration.ms",
     ),
     "tombstones-go-early": _upkeep(
@@ -148,7 +148,7 @@ UPKEEP_MUTATIONS: dict[str, Mutation] = {
     "share-snapshot-partial": with_groups(
         "a snapshot of share state contains only the latest change",
         ("G11", "G13", "G14"),
-        _stores_only_the_last_change,
+        _snapshots_only_last_share_update,
         ancestor="KIP-932",
         protocol="share",
     ),

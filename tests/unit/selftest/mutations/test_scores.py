@@ -11,7 +11,7 @@ from minikafka.selftest.mutations.scores import (
     oracle_of,
     score_document,
     score_reports,
-    soonest,
+    seed_with_earliest_violation,
 )
 from minikafka.sim.runner.job import Report
 
@@ -51,12 +51,12 @@ def test_seed_with_the_earliest_violation_is_chosen_for_replay() -> None:
         report(3, "R4", virtual_s=2.5),
         report(4, "R13", virtual_s=3.0),
     ]
-    assert soonest(reports, ("R4", "R13"), RecordedSeed(1, "R13", 9.0)) == RecordedSeed(
-        3, "R4", 2.5
-    )
-    assert soonest(reports, ("R4", "R13"), RecordedSeed(1, "R13", 2.0)) == RecordedSeed(
-        1, "R13", 2.0
-    )
+    assert seed_with_earliest_violation(
+        reports, ("R4", "R13"), RecordedSeed(1, "R13", 9.0)
+    ) == RecordedSeed(3, "R4", 2.5)
+    assert seed_with_earliest_violation(
+        reports, ("R4", "R13"), RecordedSeed(1, "R13", 2.0)
+    ) == RecordedSeed(1, "R13", 2.0)
 
 
 def test_unsuccessful_search_reports_the_number_of_seeds_tried() -> None:
