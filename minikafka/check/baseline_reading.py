@@ -82,9 +82,8 @@ def derive_baseline(
     baseline.compare = options.compare or ("ids" if named else "all")
     if baseline.compare == "ids" and named:
         baseline.sinks = list(named)
-    user_ignored = _fields_ignored_by_user(
-        options, [result for result in first.results if result.sink in candidates]
-    )
+    candidate_results = [result for result in first.results if result.sink in candidates]
+    user_ignored = _fields_ignored_by_user(options, candidate_results)
     baseline.ignore_fields("ignored", user_ignored)
     baseline.startup = {fingerprint(result, user_ignored) for result in first.before}
     if not baseline.relevant_results(first.results) or _may_stdout_be_only_a_log(

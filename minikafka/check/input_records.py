@@ -41,6 +41,11 @@ class CheckInput(Struct, frozen=True):
     spare: list[InputRecord] = []
     schemas: list[InputSchema] = []
 
+    @property
+    def partitions(self) -> list[tuple[str, int]]:
+        """The input partitions, as (topic, partition)."""
+        return [(name, index) for name, count in self.topics.items() for index in range(count)]
+
 
 def find_record_ids(topics: Iterable[str], text: str) -> tuple[str, ...]:
     """Return the input records that a text mentions by id or by UUID, ignoring case."""

@@ -38,9 +38,7 @@ async def run_program(
     voters = BROKERS if "rolling-restart" in events else 1
     async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
         await _create_topics(context.cluster, check_input, plan, options.output)
-        partitions = [
-            (name, n) for name, count in check_input.topics.items() for n in range(count)
-        ]
+        partitions = check_input.partitions
         await asyncio.gather(
             *(move_log_start(context.cluster, *partition) for partition in partitions)
         )

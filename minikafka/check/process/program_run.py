@@ -73,9 +73,7 @@ class ProgramRun:
         recorder = self.recorder
         recorder.on_step.append(self._on_step)
         self._topics = list(check_input.topics)
-        self._partitions = [
-            (name, n) for name, count in check_input.topics.items() for n in range(count)
-        ]
+        self._partitions = check_input.partitions
         self.supervisor = ProgramSupervisor(
             context, recorder, self.view, self._partitions, self._on_line
         )
