@@ -386,9 +386,12 @@ def _count_records(data: memoryview) -> int:
 
 def _committed_offsets(answer: Answer) -> Iterator[tuple[TopicPartition, Offset]]:
     """Yield the offsets that a coordinator has committed."""
+    names_by_id = answer.broker.image.topic_names
     topics = zip(answer.request.topics, answer.response["topics"], strict=True)
     for asked, topic in topics:
+        # Since version 10, the request has the topic's id instead of its name.
+        name = asked.name if hasattr(asked, "name") else names_by_id.get(asked.topic_id)
         for wanted, result in zip(asked.partitions, topic["partitions"], strict=True):
-            if result["error_code"] == ErrorCode.NONE:
-                partition = TopicPartition(asked.name, wanted.partition_index)
+            if name and result["error_code"] == ErrorCode.NONE:
+                partition = TopicPartition(name, wanted.partition_index)
                 yield partition, wanted.committed_offset

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 
+from minikafka.cluster.internals import image_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -52,6 +53,24 @@ def test_recorder_tracks_a_record_from_append_to_acknowledgement() -> None:
     assert {step.other for step in steps if step.kind == "copied"} == {leader}
     assert (steps[0].start, steps[0].end) == (1, 3)
     assert steps[-1].text == "all"
+
+
+def test_commit_by_topic_id_is_recorded_with_the_topic_name() -> None:
+    async def commit(s: Simulation) -> None:
+        partition = {"partition_index": 0, "committed_offset": 7, "committed_metadata": ""}
+        topic_id = image_of(s.cluster).topics["t"].topic_id
+        request = {
+            "group_id": "g",
+            "generation_id_or_member_epoch": -1,
+            "member_id": "",
+            "topics": [{"topic_id": topic_id, "partitions": [partition]}],
+        }
+        coordinator = await s.cluster.coordinator(group="g")
+        await s.sleep(1)
+        await s.cluster.client().call(coordinator, "OffsetCommit", 10, request)
+
+    steps = [step for step in recorded(commit).steps if step.kind == "offset"]
+    assert [(step.partition, step.start) for step in steps] == [(PLACE, 7)]
 
 
 def test_recorder_does_not_change_the_trace_hash() -> None:
