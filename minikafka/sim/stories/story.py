@@ -324,10 +324,12 @@ def _rank_and_merge_steps(
     """Return the ranked steps, and merge consecutive copies of the record into one step."""
     ranked: list[_Chosen] = []
     copied = -1
-    last = {step.text: id(step) for step in steps if _is_network_cut_or_pause(step)}
+    last = {str(step.fault): id(step) for step in steps if _is_network_cut_or_pause(step)}
     for step in steps:
         value = rank(step)
-        if value is None or (_is_network_cut_or_pause(step) and last[step.text] != id(step)):
+        if value is None or (
+            _is_network_cut_or_pause(step) and last[str(step.fault)] != id(step)
+        ):
             continue  # keep only the last of equal faults
         if ranked and _is_repeated(ranked[-1].step, step):
             continue

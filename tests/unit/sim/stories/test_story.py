@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.core.base.ids import TopicPartition
-from minikafka.faults import Crash, FailedStart, Restart
+from minikafka.faults import Crash, FailedStart, Pause, Restart
 from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, fault_step
@@ -54,6 +54,12 @@ def test_story_of_a_record_shows_only_the_steps_that_affected_it() -> None:
         "  3.000 s  broker 1 removed it from its log, because the leader, broker 2, does not have it",
         "           it is gone",
     ]
+
+
+def test_story_keeps_the_last_of_equal_faults_and_all_different_ones() -> None:
+    pauses = [fault_step(1.0, Pause(1)), fault_step(2.0, Pause(1)), fault_step(3.0, Pause(2))]
+    lines = story(pauses, Subject(PLACE), [])
+    assert lines == [f"  2.000 s  {Pause(1)}", f"  3.000 s  {Pause(2)}"]
 
 
 def test_long_story_keeps_its_beginning_and_its_end() -> None:
