@@ -52,6 +52,7 @@ class RegistryClient:
     ) -> None:
         self._unchecked_cluster_id = cluster_id
         self._url = url
+        self._shown_url = re.sub(r"//.*@", "//", url)  # without the password
         self._timeout_s = timeout_s
         self._decoders: dict[int | str, Decoder | str] = {}
 
@@ -159,7 +160,7 @@ class RegistryClient:
         if self._unchecked_cluster_id is not None:
             if await self._reported_cluster_id() not in (None, self._unchecked_cluster_id):
                 raise ConnectionError(
-                    f"the schema registry at {self._url} belongs to another cluster; "
+                    f"the schema registry at {self._shown_url} belongs to another cluster; "
                     "name the registry to use with --schema-registry URL"
                 )
             self._unchecked_cluster_id = None
@@ -179,7 +180,6 @@ class RegistryClient:
         import aiohttp  # most commands have no registry
 
         method = "GET" if body is None else "POST"
-        shown = re.sub(r"//.*@", "//", self._url)  # without the password
         try:
             async with (
                 aiohttp.ClientSession(
@@ -189,10 +189,14 @@ class RegistryClient:
             ):
                 status, answer = response.status, await response.json(content_type=None)
         except (aiohttp.ClientError, TimeoutError, ValueError) as error:
-            raise ConnectionError(f"no schema registry answers at {shown}") from error
+            raise ConnectionError(f"no schema registry answers at {self._shown_url}") from error
         is_error = isinstance(answer, dict) and "error_code" in answer
         if answer is None or not (status == 200 or is_error):
-            raise ConnectionError(f"no schema registry answers at {shown} (HTTP {status})")
+            raise ConnectionError(
+                f"no schema registry answers at {self._shown_url} (HTTP {status})"
+            )
         if status in (401, 403) or status >= 500:
-            raise ConnectionError(f"the registry at {shown} answers: {answer.get('message')}")
+            raise ConnectionError(
+                f"the registry at {self._shown_url} answers: {answer.get('message')}"
+            )
         return status, answer
