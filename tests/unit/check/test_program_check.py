@@ -28,6 +28,7 @@ def check_after(
     """Return the check of a program without input, whose first seed has ended."""
     options = CheckOptions(program=("worker",), runs=1, skip_fault=("stop",))
     check = ProgramCheck(options, Progress(), asyncio.run)
+    check._first = ObservedRun([], {}, [])
     check._baseline = Baseline([], ["orders"], usage=KafkaUsage(serves_requests=serves))
     choice = EpisodeChoice(options, CheckInput(), check._baseline, is_single=False)
 
