@@ -74,13 +74,16 @@ def run_file(
         text = read_text(file, "FILE")
         sweep = read_sweep(text, file, changes, is_virtual=is_virtual)
     experiments = [sweep_row.experiment for sweep_row in sweep]
-    if scheduler is not None and any(
-        experiment.cluster.bootstrap_servers for experiment in experiments
-    ):
+    is_external = any(experiment.cluster.bootstrap_servers for experiment in experiments)
+    if scheduler is not None and is_external:
         raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
     rows: dict[int, ExperimentRow] = {}
     failure = ""
-    left_behind = list[str]()
+    left_behind: list[str] = []
+
+    def row_prefix() -> str:
+        return _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
+
     with interrupt_on_signals() as signals:
         try:
             with _show_progress(len(sweep)) as show:
@@ -89,11 +92,7 @@ def run_file(
                     if isinstance(news, list):
                         left_behind[:] = news
                     else:
-                        show(
-                            len(rows),
-                            _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
-                            + news,
-                        )
+                        show(len(rows), row_prefix() + news)
 
                 if scheduler is not None:
                     for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
@@ -102,11 +101,7 @@ def run_file(
                 while len(rows) < len(sweep) and not left_behind:
                     rows[len(rows)] = run_row(experiments[len(rows)], is_virtual, report)
         except ExperimentFailed as error:
-            failure = (
-                ""
-                if scheduler
-                else _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
-            ) + str(error)
+            failure = str(error) if scheduler else f"{row_prefix()}{error}"
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             failure = f"interrupted after {len(rows)} of {len(sweep)} rows"
@@ -114,9 +109,8 @@ def run_file(
     results.signal = int(next(iter(signals), 0))
     results.failure = failure
     results.left_behind = left_behind
-    _hide_passwords(
-        results, changes, password_mask(_texts_with_possible_passwords(experiments))
-    )
+    mask = password_mask(_texts_with_possible_passwords(experiments))
+    _hide_passwords(results, changes, mask)
     return results
 
 

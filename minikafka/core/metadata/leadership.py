@@ -182,11 +182,8 @@ def change_partition(
     elif leader in elr:
         isr = (leader,)
         # DIVERGENCE(elr-after-election): if one in-sync replica is enough, clear the ELR.
-        elr = (
-            ()
-            if (min_isr or 0) <= 1
-            else tuple(replica for replica in elr if replica != leader)
-        )
+        others = tuple(replica for replica in elr if replica != leader)
+        elr = () if (min_isr or 0) <= 1 else others
     last_known = last_known_leader(target, isr, leader)
     if min_isr is None:
         isr = isr or target.isr
