@@ -104,7 +104,9 @@ class OffsetsInRequest:
         return _build_response(self._request, self._partition_error_code)
 
     def _partition_error_code(self, topic: _Topic, index: int) -> ErrorCode:
-        name = optional(topic, "name", None) or self._names.get(topic.topic_id)
+        name = optional(topic, "name", None)
+        if name is None:
+            name = self._names.get(topic.topic_id)
         key = topic.topic_id if name is None else TopicPartition(name, index)
         return self._codes[key]
 

@@ -238,7 +238,9 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
     if responder is None:
         return None
     for asked, topic in zip(request.topics, answer.response["topics"], strict=True):
-        name = getattr(asked, "name", None) or answer.model.topic_ids.get(asked.topic_id, "")
+        name = getattr(asked, "name", None)
+        if name is None:
+            name = answer.model.topic_ids.get(asked.topic_id, "")
         for wanted, result in zip(asked.partitions, topic["partitions"], strict=True):
             if result["error_code"] != ErrorCode.NONE:
                 continue

@@ -57,10 +57,11 @@ async def test_unknown_topic_id_fails_only_its_own_partitions() -> None:
     stub.close()
 
 
-async def test_unknown_partition_does_not_fail_the_other_commits() -> None:
+@pytest.mark.parametrize("unknown", ["nope", ""])
+async def test_unknown_partition_does_not_fail_the_other_commits(unknown: str) -> None:
     stub = await coordinating()
     wanted = [
-        {"name": "nope", "partitions": [offset(0, 1)]},
+        {"name": unknown, "partitions": [offset(0, 1)]},
         {"name": "t", "partitions": [offset(0, 2), offset(9, 3), offset(1, 4)]},
     ]
     assert await commit(stub, 9, wanted) == [
