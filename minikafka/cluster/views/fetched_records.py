@@ -7,6 +7,7 @@ org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import make_dataclass
 from typing import Literal, TypeAlias, cast
 
 from minikafka.cluster.views.partition_state import Record
@@ -27,6 +28,10 @@ ISOLATION_LEVELS: Mapping[str, int] = {"read_uncommitted": 0, "read_committed": 
 FETCH_VERSION = 12
 """The last version that identifies topics by name (KIP-516)."""
 _PARTITION_BYTES_MAX = 1 << 20
+
+# The constructor of a frozen dataclass would take a third of the time of decoding. A record is
+# therefore built in a class with the same slots, and then becomes a `Record`.
+_UnfrozenRecord = make_dataclass("_UnfrozenRecord", Record.__slots__, slots=True)
 
 
 def parse_isolation(text: str) -> Isolation:
@@ -87,19 +92,16 @@ def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) 
     """
     if batch.is_control:
         return []
-    return [
-        Record(
-            partition.topic,
-            partition.partition,
-            record.offset,
-            record.timestamp_ms,
-            record.key,
-            record.value,
-            tuple(record.headers),
-        )
-        for record in decode_records(batch)
-        if record.offset >= from_offset
-    ]
+    topic, number = partition
+    records: list[Record] = []
+    for offset, timestamp_ms, key, value, headers in decode_records(batch):
+        if offset >= from_offset:
+            record = _UnfrozenRecord(
+                topic, number, offset, timestamp_ms, key, value, tuple(headers)
+            )
+            record.__class__ = Record
+            records.append(record)
+    return records
 
 
 def whole_batches(records: memoryview | None) -> list[Batch]:
