@@ -111,7 +111,7 @@ def committed(kafka: Cluster) -> int:
     if coordinator is None:
         return 0
     groups = kafka._cluster._nodes[coordinator].broker.groups
-    known = groups.runner_for("g").read(lambda found: found.committed("g"))
+    known = groups.runner_for("g").read(lambda state: state.committed_offsets_of("g"))
     offsets = [known.get(TopicPartition("orders", p)) for p in range(PARTITIONS)]
     return sum(each.offset for each in offsets if each is not None)
 
