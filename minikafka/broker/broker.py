@@ -212,20 +212,9 @@ class Broker:
             config, directory_id, voters, storage, seeds, observer, self._stored_logs
         )
         self.metadata = MetadataView(config, machine, self.purgatory)
-        self.services = services = BrokerServices(
-            node_id,
-            cluster_id,
-            config,
-            clock,
-            seeds,
-            network.turns,
-            self.purgatory,
-            self.work,
-            self.metadata,
-            Channels(node_id, config, network, self.metadata),
-        )
+        self.services = self._make_services(seeds)
         self.lifecycle = BrokerLifecycle(
-            services,
+            self.services,
             incarnation_id(seeds),
             advertised=advertised,
             advertised_to_brokers=advertised_to_brokers,
@@ -236,6 +225,20 @@ class Broker:
         self._make_parts(machine, is_from_files and config.replica_comparison_enable)
         if observer is not None:
             observer.started(self)
+
+    def _make_services(self, seeds: Seeds) -> BrokerServices:
+        return BrokerServices(
+            self.node_id,
+            self.cluster_id,
+            self.config,
+            self.clock,
+            seeds,
+            self._network.turns,
+            self.purgatory,
+            self.work,
+            self.metadata,
+            Channels(self.node_id, self.config, self._network, self.metadata),
+        )
 
     def _make_parts(self, machine: QuorumMachine, compares_logs: bool) -> None:
         self._make_replicas(compares_logs)

@@ -95,8 +95,7 @@ class Dispatcher:
                 if self._links.has_client_links:
                     self._delay_on_client_link(self._links, frame, connection, slot, listener)
                     return
-            key = header.api_key
-            version = header.api_version
+            key, version = header.api_key, header.api_version
             served = _EVERY_VERSION if from_broker else self._release.served
             if version not in served.get(key, ()):
                 self._reject_unsupported_version(header, frame, slot)

@@ -299,9 +299,7 @@ def read_target(
     in_latest = epoch == log.epochs.latest_epoch and offset <= log.log_end_offset
     may_part = partition.internal or not (in_latest or epoch < 0)
     aborted: list[tuple[ProducerId, Offset]] = []
-    if target.rack is not None and _redirect_to_preferred_replica(
-        replicas, partition, target, response
-    ):
+    if target.rack is not None and _redirect_to_replica(replicas, partition, target, response):
         offset = log.high_watermark  # no records are read
     elif may_part and not _report_divergence(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
@@ -311,11 +309,9 @@ def read_target(
     if response.diverging_epoch is None and response.snapshot_id is None:
         if not log.log_start_offset <= offset <= log.log_end_offset:
             return _set_out_of_range_error(response, log, from_replica)
-        limit = (
-            log.log_end_offset
-            if from_replica
-            else _consumer_end_offset(log, offset, committed_only)
-        )
+        limit = log.log_end_offset
+        if not from_replica:
+            limit = _consumer_end_offset(log, offset, committed_only)
         if offset < limit:
             try:
                 records = _read(log, target, limit, max_bytes, at_least_one)
@@ -410,7 +406,7 @@ def _report_divergence(
     return True
 
 
-def _redirect_to_preferred_replica(
+def _redirect_to_replica(
     replicas: ReplicaManager,
     partition: Partition,
     target: FetchTarget,
