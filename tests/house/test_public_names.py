@@ -118,9 +118,8 @@ def module_path(root: Path, dotted: str) -> Path | None:
     if dotted.partition(".")[0] != "minikafka":
         return None
     base = root.joinpath(*dotted.split("."))
-    return next(
-        (p for p in (base.with_suffix(".py"), base / "__init__.py") if p.exists()), None
-    )
+    candidates = (base.with_suffix(".pyi"), base.with_suffix(".py"), base / "__init__.py")
+    return next(filter(Path.exists, candidates), None)
 
 
 def unoffered_imports(root: Path) -> list[str]:
