@@ -69,20 +69,15 @@ def run_file(
         UsageFailed: the file or an option has a mistake.
     """
     with translate_errors(command):
-        for option in ("json", "report", "chart"):
-            check_output_path(f"--{option}", getattr(files, option))
+        _check_report_paths(files)
         text = read_text(file, "FILE")
         sweep = read_sweep(text, file, changes, is_virtual=is_virtual)
     experiments = [sweep_row.experiment for sweep_row in sweep]
-    is_external = any(experiment.cluster.bootstrap_servers for experiment in experiments)
-    if scheduler is not None and is_external:
-        raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
+    if scheduler is not None:
+        _refuse_shared_cluster(command, sweep)
     rows: dict[int, ExperimentRow] = {}
     failure = ""
     left_behind: list[str] = []
-
-    def row_prefix() -> str:
-        return _format_row_prefix(_settings_by_short_name(sweep[len(rows)]))
 
     with interrupt_on_signals() as signals:
         try:
@@ -92,7 +87,7 @@ def run_file(
                     if isinstance(news, list):
                         left_behind[:] = news
                     else:
-                        show(len(rows), row_prefix() + news)
+                        show(len(rows), _row_prefix(sweep[len(rows)]) + news)
 
                 if scheduler is not None:
                     for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
@@ -101,7 +96,7 @@ def run_file(
                 while len(rows) < len(sweep) and not left_behind:
                     rows[len(rows)] = run_row(experiments[len(rows)], is_virtual, report)
         except ExperimentFailed as error:
-            failure = str(error) if scheduler else f"{row_prefix()}{error}"
+            failure = str(error) if scheduler else f"{_row_prefix(sweep[len(rows)])}{error}"
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             failure = f"interrupted after {len(rows)} of {len(sweep)} rows"
@@ -233,6 +228,20 @@ def _format_row_prefix(setting: Mapping[str, str]) -> str:
     if not setting:
         return ""
     return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
+
+
+def _row_prefix(row: SweepRow) -> str:
+    return _format_row_prefix(_settings_by_short_name(row))
+
+
+def _check_report_paths(files: BenchFiles) -> None:
+    for option in ("json", "report", "chart"):
+        check_output_path(f"--{option}", getattr(files, option))
+
+
+def _refuse_shared_cluster(command: str, sweep: Sequence[SweepRow]) -> None:
+    if any(row.experiment.cluster.bootstrap_servers for row in sweep):
+        raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
 
 
 def _assemble_results(

@@ -309,9 +309,8 @@ def read_target(
     if response.diverging_epoch is None and response.snapshot_id is None:
         if not log.log_start_offset <= offset <= log.log_end_offset:
             return _set_out_of_range_error(response, log, from_replica)
-        limit = log.log_end_offset
-        if not from_replica:
-            limit = _consumer_end_offset(log, offset, committed_only)
+        log_end = log.log_end_offset
+        limit = log_end if from_replica else _consumer_end_offset(log, offset, committed_only)
         if offset < limit:
             try:
                 records = _read(log, target, limit, max_bytes, at_least_one)

@@ -88,7 +88,7 @@ Rules of this file
     producer-state-from-log: The batches of the log, applied in order, determine the state.
     duplicates-recognized: A repetition of one of a producer's last five batches is recognized.
     sequences-without-gap: Sequence numbers of a producer epoch have no gaps, and start with 0
-        if an older epoch is known. Only a producer's first batch after a restore may skip some.
+        if an older epoch is known; only a producer's first batch after a restore may skip some.
     old-producer-epoch-fenced: A producer with an old epoch cannot write.
     follower-accepts-leader-batches: A follower appends the leader's batches without these
         checks.
