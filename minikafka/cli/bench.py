@@ -104,8 +104,9 @@ def run_file(
     results.signal = int(next(iter(signals), 0))
     results.failure = failure
     results.left_behind = left_behind
-    mask = password_mask(_texts_with_possible_passwords(experiments))
-    _hide_passwords(results, changes, mask)
+    _hide_passwords(
+        results, changes, password_mask(_texts_with_possible_passwords(experiments))
+    )
     return results
 
 
