@@ -6,14 +6,16 @@ import re
 from pathlib import Path
 
 from tests.release.probes.prober import Prober, as_json, as_text
-from tests.release.shapes import lines_shape
+from tests.release.shapes import Facts, lines_shape
 from tests.release.stored_cluster import cluster_in, set_records_aside
 from tests.support.patience import PATIENCE_S
 
 __all__ = [
     "PATIENT",
+    "probe_detach",
     "probe_ends",
     "probe_faults",
+    "probe_groups_and_topics",
     "probe_mistakes",
     "probe_recover",
     "probe_state",
@@ -60,6 +62,42 @@ def probe_waits(prober: Prober) -> None:
         for word in (verb, method):
             prober.command(f"wait {word} {arguments} {PATIENT}")
     prober.command("wait for-records orders 9 --timeout 0.01")
+
+
+def probe_groups_and_topics(prober: Prober) -> None:
+    """Create a group by resetting its offsets, delete it, and change its topic."""
+    for line in (
+        "groups reset audit --topic notes --to earliest",
+        "groups list",
+        "groups describe audit",
+        "groups describe missing",
+        "groups delete audit",
+        "topics alter notes --partitions 5",
+        "topics empty notes",
+    ):
+        prober.command(f"{line} {PATIENT}", _table_headings)
+    prober.command(f"produce notes --format json {PATIENT}", stdin='{"value": "tea"}\n')
+
+
+def _table_headings(text: str) -> Facts:
+    return {
+        f"table {number}: column {column}": heading
+        for number, table in enumerate(text.split("\n\n"), 1)
+        for column, heading in enumerate(table.splitlines()[0].split(), 1)
+    }
+
+
+def probe_detach(prober: Prober) -> None:
+    """Start a cluster in the background, and stop it."""
+    prober.command(
+        "up --detach --brokers 1 --port 0 --http-port 0",
+        lambda text: {
+            f"line {number}": line.partition("=")[0]
+            for number, line in enumerate(text.splitlines(), 1)
+        },
+    )
+    prober.command(f"down {PATIENT}")
+    prober.command("down", name="down (not running)")
 
 
 def probe_faults(prober: Prober) -> None:

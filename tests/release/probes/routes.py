@@ -119,6 +119,11 @@ def probe_changes(prober: Prober, api: HttpClient) -> None:
         api.probe("POST /v1/cluster/retire-broker", {"broker": added})
         api.probe("POST /v1/cluster/stop-schema-registry")
         api.probe("POST /v1/cluster/start-schema-registry")
+    if prober.since("0.5.0"):
+        api.ask("POST /v1/groups/reset-offsets", reset | {"group": "retired"})
+        api.probe("POST /v1/groups/delete", {"group": "retired"})
+        api.probe("POST /v1/topics/{topic}/partitions", {"partitions": 4}, topic="notes")
+        api.probe("DELETE /v1/topics/{topic}/records", topic="notes")
 
 
 def probe_faults(prober: Prober, api: HttpClient) -> None:

@@ -55,6 +55,8 @@ def probe(prober: Prober) -> None:
                 routes.probe_waits(api)
                 commands.probe_waits(prober)
         routes.probe_changes(prober, api)
+        if prober.since("0.5.0"):
+            commands.probe_groups_and_topics(prober)
         commands.probe_faults(prober)
         routes.probe_faults(prober, api)
         commands.probe_ends(prober)
@@ -70,6 +72,8 @@ def probe(prober: Prober) -> None:
         _probe_tls_and_registry_faults(prober)
     if prober.since("0.4.0"):
         commands.probe_recover(prober)
+    if prober.since("0.5.0"):
+        commands.probe_detach(prober)
 
 
 def _probe_tls_and_registry_faults(prober: Prober) -> None:
