@@ -397,7 +397,7 @@ class _Between(LinkFault, frozen=True):
     a: tuple[Endpoint, ...]
     b: tuple[Endpoint, ...]
 
-    def _describe_ends(self, *, oneway: bool = False) -> str:
+    def _describe_endpoints(self, *, oneway: bool = False) -> str:
         form = "from {} to {}" if oneway else "between {} and {}"
         return form.format(named(self.a), named(self.b))
 
@@ -417,7 +417,7 @@ class NetworkPartition(_Between, frozen=True):
 
     def __str__(self) -> str:
         if self.oneway:
-            return f"the link {self._describe_ends(oneway=True)} was cut in that direction"
+            return f"the link {self._describe_endpoints(oneway=True)} was cut in that direction"
         few, many = sorted((self.a, self.b), key=len)
         return f"{named(few)} {'were' if len(few) > 1 or CLIENTS in few else 'was'} cut off from {named(many)}"
 
@@ -450,9 +450,9 @@ class SetLink(_Between, frozen=True):
         if isinstance(self.latency, tuple) and (len(self.latency) != 2 or None in self.latency):
             raise ValueError(f"latency must be a number or (least, greatest): {self.latency}")
         for bound in self.latency if isinstance(self.latency, tuple) else [self.latency]:
-            _check_amount("latency", bound, below=inf)
-        _check_amount("jitter", self.jitter, below=inf)
-        _check_amount("loss", self.loss, below=1)
+            _check_amount("latency", bound, upper_limit=inf)
+        _check_amount("jitter", self.jitter, upper_limit=inf)
+        _check_amount("loss", self.loss, upper_limit=1)
         _check_amount("bandwidth", self.bandwidth)
         if self.bandwidth == 0:
             raise ValueError("bandwidth must be above 0, not 0: use partition")
@@ -469,7 +469,7 @@ class SetLink(_Between, frozen=True):
         if self.bandwidth is not None:
             changes.append(f"{self.bandwidth:.0f} bytes a second")
         change = f"got {listed(changes)}" if changes else "was changed"
-        return f"the link {self._describe_ends(oneway=self.oneway)} {change}"
+        return f"the link {self._describe_endpoints(oneway=self.oneway)} {change}"
 
 
 class Disconnect(LinkFault, frozen=True):
@@ -553,7 +553,7 @@ class Reconnect(_Between, frozen=True):
     needs_simulation = True
 
     def __str__(self) -> str:
-        return f"the cut {self._describe_ends()} ended"
+        return f"the cut {self._describe_endpoints()} ended"
 
 
 class Reset(_Between, frozen=True):
@@ -563,7 +563,7 @@ class Reset(_Between, frozen=True):
     needs_simulation = True
 
     def __str__(self) -> str:
-        return f"the connections {self._describe_ends()} were reset"
+        return f"the connections {self._describe_endpoints()} were reset"
 
 
 class Refuse(LinkFault, frozen=True):
@@ -869,8 +869,8 @@ def _normalize_choice(fault: Fault, field: str, choices: Any) -> None:
     structs.force_setattr(fault, field, word)
 
 
-def _check_amount(field: str, amount: Any, below: float | None = None) -> None:
-    """Accept None, or a number from 0 on. At the limit `below`, a link would carry nothing."""
+def _check_amount(field: str, amount: Any, upper_limit: float | None = None) -> None:
+    """Accept None, or a number from 0 on. At `upper_limit`, a link would carry nothing."""
     if amount is None:
         return
     # The numbers of numpy also have `__float__`, and nan differs from itself.
@@ -878,8 +878,10 @@ def _check_amount(field: str, amount: Any, below: float | None = None) -> None:
         raise TypeError(f"{field} must be a number, not {amount!r}")
     if amount < 0:
         raise ValueError(f"{field} must not be negative: {amount}")
-    if below is not None and amount >= below:
-        raise ValueError(f"{field} must be less than {below}, not {amount}: use partition")
+    if upper_limit is not None and amount >= upper_limit:
+        raise ValueError(
+            f"{field} must be less than {upper_limit}, not {amount}: use partition"
+        )
 
 
 def _capitalize(text: str) -> str:

@@ -75,7 +75,7 @@ ABOVE_SIM = {
 """The homes of what `minikafka.sim` has released from higher layers; the last serves `mutate`."""
 
 
-def _present_name(name: str) -> str | None:
+def _current_module_name(name: str) -> str | None:
     """Return the present name of a moved module; None for any other module."""
     package, _, path = name.partition(".")
     while path and package == "minikafka":
@@ -92,7 +92,7 @@ class MovedModules:
         self, name: str, path: Sequence[str] | None = None, target: object = None
     ) -> ModuleSpec | None:
         """Return the spec of an alias; None if `name` is not a released path."""
-        present = _present_name(name)
+        present = _current_module_name(name)
         if present is None:
             return None
         from importlib.util import find_spec

@@ -223,13 +223,14 @@ def _option(config: pytest.Config, flag: str) -> Any:
     return options_of(config).value(config, flag)
 
 
-def _setting(config: pytest.Config, name: str) -> Any:
+def _ini_setting(config: pytest.Config, name: str) -> Any:
     return options_of(config).setting(config, name)
 
 
 def _replaces_containers(config: pytest.Config) -> bool:
     return bool(
-        _option(config, "--kafka-testcontainers") or _setting(config, "kafka_testcontainers")
+        _option(config, "--kafka-testcontainers")
+        or _ini_setting(config, "kafka_testcontainers")
     )
 
 
@@ -351,23 +352,30 @@ def _check_option_names(options: Iterable[str]) -> None:
             raise _invalid_marker_error(f"there is no option {name!r}: {fix}")
 
 
-def _parse_topics(given: object) -> _Topics:
-    if given is None:
+def _parse_topics(marker_topics: object) -> _Topics:
+    if marker_topics is None:
         return {}
-    if isinstance(given, (list, tuple)) and all(isinstance(name, str) for name in given):
-        return {name: {} for name in given}
-    if not isinstance(given, Mapping):
+    if isinstance(marker_topics, (list, tuple)) and all(
+        isinstance(name, str) for name in marker_topics
+    ):
+        return {name: {} for name in marker_topics}
+    if not isinstance(marker_topics, Mapping):
         raise _invalid_marker_error(
-            f"topics must be {{name: partitions}} or [name, ...], not {given!r}"
+            f"topics must be {{name: partitions}} or [name, ...], not {marker_topics!r}"
         )
     return {
-        str(name): _parse_topic(f"topics[{name!r}]", value) for name, value in given.items()
+        str(name): _parse_topic(f"topics[{name!r}]", value)
+        for name, value in marker_topics.items()
     }
 
 
-def _parse_topic(where: str, given: object) -> dict[str, Any]:
+def _parse_topic(where: str, topic_options: object) -> dict[str, Any]:
     """Return the arguments of `create_topic`; a key with a dot is a topic config."""
-    keys = dict(given) if isinstance(given, Mapping) else {"partitions": given}
+    keys = (
+        dict(topic_options)
+        if isinstance(topic_options, Mapping)
+        else {"partitions": topic_options}
+    )
     partitions = keys.get("partitions", 1)
     config = keys.pop("config", None) or {}
     if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
@@ -388,10 +396,10 @@ def _parse_topic(where: str, given: object) -> dict[str, Any]:
     return {**keys, "config": config}
 
 
-def _create_cluster(kind: Callable[..., T], options: Mapping[str, Any]) -> T:
+def _create_cluster(cluster_class: Callable[..., T], options: Mapping[str, Any]) -> T:
     """Return a cluster that is not started yet."""
     try:
-        return kind(**options)
+        return cluster_class(**options)
     except (TypeError, ValueError) as error:
         raise _invalid_marker_error(str(error)) from None
 
@@ -454,7 +462,7 @@ def _existing_cluster(config: pytest.Config, options: Mapping[str, Any]) -> Any:
         pytest.skip(f"`{name}` needs a cluster of minikafka, and this is {servers}")
 
     with ExistingCluster(servers, skip_test, settings) as cluster:
-        difference = cluster.difference(options)
+        difference = cluster.describe_option_mismatch(options)
     others = [name for name, value in options.items() if value and name not in _COMPARED]
     if difference or others:
         need = difference or f"the option `{others[0]}`, which only a cluster of minikafka has"
@@ -463,12 +471,12 @@ def _existing_cluster(config: pytest.Config, options: Mapping[str, Any]) -> Any:
 
 
 def _is_existing_cluster(cluster: object) -> bool:
-    return hasattr(type(cluster), "cleaned")
+    return hasattr(type(cluster), "clean_up_after_test")
 
 
 def _clean_up_if_existing(cluster: Any) -> AbstractContextManager[object]:
     """Delete the new topics and groups afterwards, if the cluster is an existing one."""
-    return cluster.cleaned() if _is_existing_cluster(cluster) else nullcontext()
+    return cluster.clean_up_after_test() if _is_existing_cluster(cluster) else nullcontext()
 
 
 # --- the fixtures --------------------------------------------------------------------------
@@ -512,7 +520,9 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         yield cluster
 
 
-def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncCluster]]:
+def _build_async_kafka_fixture() -> Callable[
+    [pytest.FixtureRequest], AsyncIterator[AsyncCluster]
+]:
     """Return a new function for each fixture, because pytest-asyncio marks the function."""
 
     async def run_cluster(request: pytest.FixtureRequest) -> AsyncIterator[AsyncCluster]:
@@ -547,7 +557,7 @@ def _new_async_kafka() -> Callable[[pytest.FixtureRequest], AsyncIterator[AsyncC
     return run_cluster
 
 
-_async_kafka_anyio = pytest.fixture(name="_async_kafka_anyio")(_new_async_kafka())
+_async_kafka_anyio = pytest.fixture(name="_async_kafka_anyio")(_build_async_kafka_fixture())
 
 
 def _add_asyncio_fixtures(config: pytest.Config) -> None:
@@ -560,7 +570,7 @@ def _add_asyncio_fixtures(config: pytest.Config) -> None:
     for scope in _LOOP_SCOPES if has_scopes else _LOOP_SCOPES[:1]:
         name = f"_async_kafka_{scope}"
         options = {"loop_scope": scope} if has_scopes else {}
-        setattr(plugin, name, fixture(name=name, **options)(_new_async_kafka()))
+        setattr(plugin, name, fixture(name=name, **options)(_build_async_kafka_fixture()))
     config.pluginmanager.register(plugin)
 
 
@@ -629,8 +639,10 @@ def kafka_session(
 
 
 @contextmanager
-def _session_cluster(config: pytest.Config, given: Mapping[str, Any]) -> Iterator[Cluster]:
-    options = {**_configured_options(config), **given}
+def _session_cluster(
+    config: pytest.Config, session_options: Mapping[str, Any]
+) -> Iterator[Cluster]:
+    options = {**_configured_options(config), **session_options}
     topics = _parse_topics(options.pop("topics", None))
     _check_option_names(options)
     # `--kafka-bootstrap` replaces the cluster that the other options describe.
@@ -707,10 +719,13 @@ def _isolate_test(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[
             return True
         return is_exporting if _is_existing_cluster(cluster) else resets.has_changed()
 
-    wider = _wider_fixtures(request.config)
-    with resets.cleaned(was_used), _report_on_failure(request.node, cluster, was_used):
+    wider = _wider_scoped_fixtures(request.config)
+    with (
+        resets.clean_up_after_test(was_used),
+        _report_on_failure(request.node, cluster, was_used),
+    ):
         _create_topics(cluster, wider.without_kept_topics(cluster, topics))
-        with wider.during_test(resets, topics):
+        with wider.track_running_test(resets, topics):
             yield
 
 
@@ -726,7 +741,7 @@ def _resets_for(config: pytest.Config, cluster: Cluster) -> Any:
     return resets
 
 
-class _WiderFixtures:
+class _WiderScopedFixtures:
     """Keeps the data of session, module and class fixtures that are set up during a test.
 
     That happens if a test, or one of its fixtures, calls `request.getfixturevalue`.
@@ -740,24 +755,26 @@ class _WiderFixtures:
         self._maybe_kept: set[str] = set()
 
     @contextmanager
-    def during_test(self, resets: Any, marked: Iterable[str]) -> Iterator[None]:
+    def track_running_test(self, resets: Any, marker_topics: Iterable[str]) -> Iterator[None]:
         """Note that a test runs, which has created these topics of its marker."""
         self._resets = resets
-        self._marked = marked
+        self._marked = marker_topics
         if self._is_setting_up:  # the fixture itself has asked for the cluster
-            self._end_keeping = resets.begin_keeping()
+            self._end_keeping = resets.begin_keeping_changes()
         try:
             yield
         finally:
             self._resets = None
 
     @contextmanager
-    def during_setup(self) -> Iterator[None]:
+    def keep_fixture_changes(self) -> Iterator[None]:
         """Exempt the changes of a fixture from the reset after the running test."""
         if self._is_setting_up:
             yield
             return
-        self._end_keeping = None if self._resets is None else self._resets.begin_keeping()
+        self._end_keeping = (
+            None if self._resets is None else self._resets.begin_keeping_changes()
+        )
         self._is_setting_up = True
         try:
             yield
@@ -775,8 +792,10 @@ class _WiderFixtures:
         return {name: topics[name] for name in topics if name not in self._maybe_kept}
 
 
-def _wider_fixtures(config: pytest.Config) -> _WiderFixtures:
-    wider: _WiderFixtures = vars(config).setdefault("_minikafka_wider", _WiderFixtures())
+def _wider_scoped_fixtures(config: pytest.Config) -> _WiderScopedFixtures:
+    wider: _WiderScopedFixtures = vars(config).setdefault(
+        "_minikafka_wider", _WiderScopedFixtures()
+    )
     return wider
 
 
@@ -784,7 +803,11 @@ def _wider_fixtures(config: pytest.Config) -> _WiderFixtures:
 def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Iterator[None]:
     """Keep what a fixture with a wider scope than the test writes to the shared cluster."""
     is_wider = request.scope != "function" and fixturedef.func.__module__ != __name__
-    with _wider_fixtures(request.config).during_setup() if is_wider else nullcontext():
+    with (
+        _wider_scoped_fixtures(request.config).keep_fixture_changes()
+        if is_wider
+        else nullcontext()
+    ):
         yield
 
 
@@ -800,7 +823,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         _update_container_hook(early_config)
     try:
         variables = _parse_name_value_setting(early_config, "kafka_env", "")
-        has_options = bool(_setting(early_config, "kafka_options"))
+        has_options = bool(_ini_setting(early_config, "kafka_options"))
     except (TypeError, pytest.UsageError):
         return
     if any(has_options or "{" in text for text in variables.values()):
@@ -808,7 +831,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 
 
 def _has_kafka_env(config: pytest.Config) -> bool:
-    return bool(_setting(config, "kafka_env"))
+    return bool(_ini_setting(config, "kafka_env"))
 
 
 def _kafka_env_cluster(config: pytest.Config) -> Cluster:
@@ -841,7 +864,7 @@ def _parse_name_value_setting(
 ) -> dict[str, str]:
     """Return the lines of a setting, each of the form NAME=VALUE."""
     pairs = {}
-    for line in _setting(config, setting) or ():
+    for line in _ini_setting(config, setting) or ():
         name, sign, value = (part.strip() for part in str(line).partition("="))
         if not (name and sign):
             raise pytest.UsageError(

@@ -62,19 +62,19 @@ def interrupting_signals() -> tuple[int, ...]:
     return ENDING_SIGNALS
 
 
-def on_signals(
+def install_signal_handlers(
     loop: asyncio.AbstractEventLoop,
     handle: Callable[[int], object],
-    numbers: Iterable[int] = ENDING_SIGNALS,
+    signal_numbers: Iterable[int] = ENDING_SIGNALS,
 ) -> None:
     """Call `handle` in the loop with the number of each signal, until the loop is closed."""
 
-    def schedule_handler(number: int, _: FrameType | None) -> None:
+    def schedule_handler(signal_number: int, _: FrameType | None) -> None:
         if loop.is_closed():
             raise KeyboardInterrupt
-        loop.call_soon_threadsafe(handle, number)
+        loop.call_soon_threadsafe(handle, signal_number)
 
-    for number in numbers:
+    for number in signal_numbers:
         try:
             loop.add_signal_handler(number, handle, number)
         except NotImplementedError:  # the loops of Windows
@@ -87,18 +87,18 @@ def forward_signals(loop: asyncio.AbstractEventLoop, child: subprocess.Popen[byt
     A terminal sends Ctrl-C to the child itself, and a second one would cut its cleanup short.
     """
     if sys.platform == "win32":
-        on_signals(loop, lambda _: None)
+        install_signal_handlers(loop, lambda _: None)
     else:
         of_terminal = (signal.SIGINT, signal.SIGQUIT)
 
-        def forward(number: int) -> None:
+        def forward(signal_number: int) -> None:
             with suppress(OSError):  # no terminal
-                if number in of_terminal and os.tcgetpgrp(0) == os.getpgrp():
+                if signal_number in of_terminal and os.tcgetpgrp(0) == os.getpgrp():
                     return
-            child.send_signal(number)
+            child.send_signal(signal_number)
 
         others = (signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
-        on_signals(loop, forward, (*of_terminal, *others))
+        install_signal_handlers(loop, forward, (*of_terminal, *others))
 
 
 def frame_of_thread(ident: int) -> FrameType | None:
@@ -167,7 +167,7 @@ def command_line(words: Iterable[str]) -> str:
 
 def quote_for_shell(value: str, before: str) -> str:
     """Return text that the shell reads as exactly `value` when it follows the text `before`."""
-    quote = _open_quote(before)
+    quote = _unclosed_quote(before)
     script = (
         re.search(rf"\b(?:ba|da|k|z)?sh +-\w*c +{quote}([^{quote}]*)$", before)
         if quote
@@ -181,7 +181,7 @@ def quote_for_shell(value: str, before: str) -> str:
     return f"{quote}{word}{quote}"
 
 
-def _open_quote(line: str) -> str:
+def _unclosed_quote(line: str) -> str:
     """Return the quote that is open at the end of a line of the shell, or an empty string."""
     if IS_WINDOWS:
         return '"' if line.count('"') % 2 else ""
@@ -253,7 +253,7 @@ def resolve_command(
     return [program, *arguments]
 
 
-def detached_options() -> dict[str, Any]:
+def detached_popen_options() -> dict[str, Any]:
     """Return the arguments of `Popen` for a process that does not get the terminal's Ctrl-C."""
     if sys.platform == "win32":
         from subprocess import CREATE_NEW_PROCESS_GROUP
@@ -263,7 +263,7 @@ def detached_options() -> dict[str, Any]:
         return {"start_new_session": True}
 
 
-def background_options() -> dict[str, Any]:
+def background_popen_options() -> dict[str, Any]:
     """Return the arguments of `Popen` for a process that outlives the terminal."""
     if sys.platform == "win32":
         from subprocess import CREATE_NEW_PROCESS_GROUP, CREATE_NO_WINDOW
@@ -271,7 +271,7 @@ def background_options() -> dict[str, Any]:
         # With DETACHED_PROCESS, the launcher of a virtual environment would open a new window.
         return {"creationflags": CREATE_NEW_PROCESS_GROUP | CREATE_NO_WINDOW}
     else:
-        return detached_options()
+        return detached_popen_options()
 
 
 # --- a process with its descendants ------------------------------------------------------------
@@ -336,7 +336,7 @@ class ProcessFamily:
 
         Args:
             environment: all its variables.
-            options: of `Popen`; see also `detached_options`.
+            options: of `Popen`; see also `detached_popen_options`.
 
         Raises:
             OSError: the system cannot start it.
@@ -348,12 +348,12 @@ class ProcessFamily:
         self.add(process.pid)
         return process
 
-    def add(self, number: int) -> None:
+    def add(self, pid: int) -> None:
         """Store the first process."""
         import psutil
 
         with self.ignore_exited():
-            self._first = self.known[number] = psutil.Process(number)
+            self._first = self.known[pid] = psutil.Process(pid)
 
     def processes(self) -> list[psutil.Process]:
         """Return the processes that have not ended."""
@@ -387,14 +387,14 @@ class ProcessFamily:
         elif variables:  # a process has none for a moment while it executes a program
             self._foreign.add(process.pid)
 
-    def send_signal(self, number: int) -> None:
+    def send_signal(self, signal_number: int) -> None:
         """Forward a signal that this process received to the command's first process.
 
         On Windows the console has already sent Ctrl-C and Ctrl-Break to all of its processes.
         """
         if self._first is not None and not IS_WINDOWS:
             with self.ignore_exited():
-                self._first.send_signal(number)
+                self._first.send_signal(signal_number)
 
     def call_on_processes(
         self, action: str, processes: Iterable[psutil.Process] | None = None
@@ -434,10 +434,10 @@ def is_alive(process: psutil.Process) -> bool:
     return False
 
 
-def processor_waits(numbers: Iterable[int]) -> dict[str, float]:
+def cpu_wait_seconds_by_thread(pids: Iterable[int]) -> dict[str, float]:
     """Return the seconds that each thread of these processes has waited for a processor (Linux)."""
     waits = {}
-    for number in numbers if IS_LINUX else ():
+    for number in pids if IS_LINUX else ():
         with suppress(OSError, IndexError):  # the process or a thread has ended
             for thread in os.listdir(f"/proc/{number}/task"):
                 with open(f"/proc/{number}/task/{thread}/schedstat", "rb", buffering=0) as file:
@@ -490,9 +490,9 @@ else:
         """Leave the terminal's process group, so that this process does not get its Ctrl-C."""
         os.setsid()
 
-    def kill_process(number: int) -> None:
+    def kill_process(pid: int) -> None:
         """Kill a process with SIGKILL."""
-        os.kill(number, signal.SIGKILL)
+        os.kill(pid, signal.SIGKILL)
 
     def reap_children(*, by_kernel: bool) -> None:
         """Choose whether the kernel removes the children that have ended, or `os.waitpid`."""
@@ -549,13 +549,13 @@ def descriptor_limit() -> int | None:
     return None
 
 
-def raise_descriptor_limit(wanted: int) -> None:
+def raise_descriptor_limit(wanted_limit: int) -> None:
     """Raise the soft limit of open files and sockets, as far as the hard limit allows."""
     if sys.platform != "win32":
         import resource
 
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        soft = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+        soft = wanted_limit if hard == resource.RLIM_INFINITY else min(wanted_limit, hard)
         with suppress(OSError, ValueError):  # macOS has a further limit
             resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
 
@@ -651,8 +651,8 @@ def close_locked(descriptor: int) -> None:
     os.close(descriptor)
 
 
-def hold_folder(folder: Path) -> int | None:
-    """Keep a folder that processes share until `release_folder`; None if it is gone.
+def hold_shared_folder(folder: Path) -> int | None:
+    """Keep a folder that processes share until `release_shared_folder`; None if it is gone.
 
     Raises:
         PermissionError: it belongs to another user.
@@ -676,8 +676,8 @@ def hold_folder(folder: Path) -> int | None:
         return None
 
 
-def release_folder(descriptor: int, folder: Path) -> None:
-    """End `hold_folder`; remove the folder if no other process holds it."""
+def release_shared_folder(descriptor: int, folder: Path) -> None:
+    """End `hold_shared_folder`; remove the folder if no other process holds it."""
     import shutil
 
     if sys.platform == "win32":
@@ -741,7 +741,7 @@ def use_utf8_output() -> None:
             stream.reconfigure(encoding="utf-8", errors=stream.errors)
 
 
-def drop_output() -> None:
+def discard_buffered_stdout() -> None:
     """Discard what is buffered: Python flushes stdout when it exits, and would report an error."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 

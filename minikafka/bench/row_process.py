@@ -23,7 +23,7 @@ from msgspec import DecodeError, convert, json
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.results import ExperimentRow
 from minikafka.harness.child_process import ChildProcess
-from minikafka.system import describe_exit_code, interrupting_signals, on_signals
+from minikafka.system import describe_exit_code, install_signal_handlers, interrupting_signals
 
 if TYPE_CHECKING:
     from minikafka.bench.run.row_run import Progress
@@ -131,7 +131,7 @@ async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
             cancelled.set()
             task.cancel()
 
-    on_signals(loop, cancel, interrupting_signals())
+    install_signal_handlers(loop, cancel, interrupting_signals())
     _call_when_stdin_closes(partial(loop.call_soon_threadsafe, cancel))
     return await task
 

@@ -61,7 +61,7 @@ class BackgroundWork:
         task.add_done_callback(on_task_done)
         return answer
 
-    def run_until_stopped(self, what: str, coroutine: Coroutine[Any, Any, None]) -> None:
+    def run_until_stopped(self, task_name: str, coroutine: Coroutine[Any, Any, None]) -> None:
         """Run a coroutine until `stop`; report its exception to the event loop if it fails."""
 
         def on_task_done(done: Deferred[None]) -> None:
@@ -70,7 +70,7 @@ class BackgroundWork:
             except asyncio.CancelledError:
                 return
             except Exception as error:  # noqa: BLE001 - handed to the loop's own handler
-                message = f"{self._name} has no {what} any more"
+                message = f"{self._name} has no {task_name} any more"
                 self._loop.call_exception_handler({"message": message, "exception": error})
 
         self.spawn(coroutine).on_done(on_task_done)
@@ -101,7 +101,7 @@ class BackgroundWork:
         self._periodic[name] = self._timers.call_later(delay_ms / 1000, fire)
         self._first_calls[name] = delay_ms / 1000, fire
 
-    def restart_periods(self) -> None:
+    def restart_periodic_timers(self) -> None:
         """Schedule all periodic actions as if the broker had just started."""
         for name, (delay_s, fire) in self._first_calls.items():
             self._periodic[name].cancel()

@@ -205,9 +205,9 @@ class Broker:
         self.listeners: list[Callable[[], None]] = []
         self.purgatory = Purgatory(clock, timers, network.turns)
         self.work = BackgroundWork(asyncio.get_running_loop(), f"broker {node_id}", timers)
-        self._log_memory = _log_memory(log_memory_max_bytes, config)
-        self.memory_limit = _memory_limit(config, storage, capacity_bytes)
-        self._stored_logs = StoredLogs(storage, self._log_memory, clock.wall_ms())
+        self._create_log_memory = _create_log_memory(log_memory_max_bytes, config)
+        self.memory_limit = _create_memory_limit(config, storage, capacity_bytes)
+        self._stored_logs = StoredLogs(storage, self._create_log_memory, clock.wall_ms())
         machine = open_quorum_machine(
             config, directory_id, voters, storage, seeds, observer, self._stored_logs
         )
@@ -222,7 +222,7 @@ class Broker:
             log_directory=log_directory,
             on_registered=self._on_registered,
         )
-        self._make_parts(machine, is_from_files and config.replica_comparison_enable)
+        self._create_components(machine, is_from_files and config.replica_comparison_enable)
         if observer is not None:
             observer.started(self)
 
@@ -240,8 +240,8 @@ class Broker:
             Channels(self.node_id, self.config, self._network, self.metadata),
         )
 
-    def _make_parts(self, machine: QuorumMachine, compares_logs: bool) -> None:
-        self._make_replicas(compares_logs)
+    def _create_components(self, machine: QuorumMachine, compares_logs: bool) -> None:
+        self._create_replica_components(compares_logs)
         self._make_coordinators()
         if compares_logs and not machine.log_end.offset:
             machine.survey = LogSurvey(may_be_new=True)
@@ -250,13 +250,13 @@ class Broker:
             self.services,
             machine,
             broker_epoch=self._broker_epoch,
-            prepare=self._apply_roles_early,
+            apply_partition_changes=self._apply_roles_early,
             publish=self._publish_metadata,
             on_led=self._on_became_leader,
             on_snapshot=self._on_snapshot,
         )
 
-    def _make_replicas(self, compares_logs: bool) -> None:
+    def _create_replica_components(self, compares_logs: bool) -> None:
         observer = self.observer
         self._isr_changes = IsrChanges(
             self.node_id,
@@ -275,17 +275,17 @@ class Broker:
             self._storage,
             self.clock,
             self.purgatory,
-            on_role=self._on_role,
+            on_role=self._on_partition_role_change,
             on_isr_wanted=self._isr_changes.maybe_request_change,
             on_led=self._on_became_leader,
             on_produced=None if observer is None else observer.produced,
             log_observer=observer,
             stored_logs=self._stored_logs,
-            log_memory=self._log_memory,
+            log_memory=self._create_log_memory,
             compares_logs=compares_logs,
         )
-        if self._log_memory is not None:
-            self._log_memory.on_damage = self._on_damage
+        if self._create_log_memory is not None:
+            self._create_log_memory.on_damage = self._on_log_damage
         self._publisher = MetadataPublisher(self.replicas.apply, self._broker_epoch)
         self.cleaner = LogCleaner(self.services, self.replicas)
         self.idle_partitions: dict[int, IdlePartitions] = {}  # by connection id
@@ -349,7 +349,7 @@ class Broker:
 
         return LogRepair(self.services, self.replicas, self._storage, self._notify_listeners)
 
-    def _on_damage(self, damage: DamagedRecords) -> None:
+    def _on_log_damage(self, damage: DamagedRecords) -> None:
         self.repair.on_damage(damage)
 
     @cached_property
@@ -393,7 +393,7 @@ class Broker:
         if "shares" in vars(self):
             self.shares.on_disconnect(connection_id)
 
-    def _on_role(self, partition: Partition) -> None:
+    def _on_partition_role_change(self, partition: Partition) -> None:
         if partition.log.unverified_below or partition.log.holes or partition.is_doubtful:
             self.repair.watch(partition)
         self._fetchers.on_role(partition)
@@ -425,9 +425,9 @@ class Broker:
         return self._publisher.begun
 
     def _publish_metadata(
-        self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta
+        self, image: MetadataImage, delta: MetadataDelta, unapplied_delta: MetadataDelta
     ) -> None:
-        """Pass an image to all parts; `rest` has the changes that the replicas do not have yet."""
+        """Pass an image to all parts; `unapplied_delta` has the changes that the replicas do not have yet."""
         if self.observer is not None:
             self.observer.applied(image, delta)
         for broker_id in delta.brokers_changed:
@@ -440,7 +440,7 @@ class Broker:
                     registration.broker_host,
                     registration.broker_port,
                 )
-        self._publisher.publish(image, rest)
+        self._publisher.publish(image, unapplied_delta)
         if image.client_quotas or self.quotas is not None:
             self._apply_quotas(image)
         self.groups.on_metadata(image, delta)
@@ -461,7 +461,7 @@ class Broker:
 
     def _on_registered(self) -> None:
         """Act on metadata if the record of the registration came before its response."""
-        self._publisher.maybe_begin(self.image)
+        self._publisher.start_if_registered(self.image)
         if self.lifecycle.is_unfenced:
             # The broker continues an earlier registration.
             self.metadata.changed.wake()
@@ -493,7 +493,7 @@ class Broker:
         # If the interval is 0 or less, Kafka checks only once.
         interval_ms = config.get_int("log.flush.scheduler.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
-        self.work.run_periodically("flush", interval_ms, self._flush_due, delay_ms)
+        self.work.run_periodically("flush", interval_ms, self._flush_due_logs, delay_ms)
         interval_ms = config.get_int("replica.high.watermark.checkpoint.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
         self.work.run_periodically(
@@ -512,8 +512,8 @@ class Broker:
         self.cleaner.run_retention()
         expire_set_aside(self._storage, self.clock.wall_ms())
 
-    def _flush_due(self) -> None:
-        self.flusher.flush_due()  # loads its module
+    def _flush_due_logs(self) -> None:
+        self.flusher.flush_due_logs()  # loads its module
 
     async def leave(self) -> None:
         """Ask for a controlled shutdown; then resign, if this broker is the active controller."""
@@ -587,14 +587,14 @@ class Broker:
             listener()
 
 
-def _log_memory(max_bytes: int | None, config: BrokerConfig) -> LogMemory | None:
+def _create_log_memory(max_bytes: int | None, config: BrokerConfig) -> LogMemory | None:
     if max_bytes is None:
         return None
     unread_bytes_max = min(max_bytes, UNREAD_BYTES_MAX)
     return LogMemory(max_bytes, config.log_index_interval_bytes, unread_bytes_max)
 
 
-def _memory_limit(
+def _create_memory_limit(
     config: BrokerConfig, storage: Storage, capacity_bytes: int | None
 ) -> MemoryLimit | None:
     given = config.log_memory_max_bytes

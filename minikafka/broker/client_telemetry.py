@@ -68,10 +68,10 @@ class ClientTelemetry:
         pushed: the newest metrics, newest last.
     """
 
-    def __init__(self, node_id: int, payload_bytes_max: int, chance: random.Random) -> None:
+    def __init__(self, node_id: int, payload_bytes_max: int, rng: random.Random) -> None:
         self._node_id = node_id
         self._payload_bytes_max = payload_bytes_max
-        self._chance = chance
+        self._chance = rng
         self._instances: OrderedDict[uuid.UUID, ClientSubscription] = OrderedDict()
         self._of_connections: dict[int, uuid.UUID] = {}
         self._configs: Mapping[str, Mapping[str, str]] = {}

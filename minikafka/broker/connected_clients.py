@@ -27,13 +27,13 @@ class ConnectedClients:
         self.transactional_ids: dict[int, str] = {}
         self._fetches: dict[int, tuple[str, dict[Any, int]]] = {}
 
-    def note_fetch(
-        self, number: int, client_id: str | None, partitions: Mapping[Any, object]
+    def record_fetch_time(
+        self, connection_id: int, client_id: str | None, partitions: Mapping[Any, object]
     ) -> None:
         """Store the time of a consumer's fetch; the keys are (topic name or id, index)."""
-        known = self._fetches.get(number)
+        known = self._fetches.get(connection_id)
         if known is None or len(known[1]) > PARTITIONS_MAX:
-            known = self._fetches[number] = client_id or "", {}
+            known = self._fetches[connection_id] = client_id or "", {}
         known[1].update(dict.fromkeys(partitions, self._clock.steady_ms()))
 
     def fetches(self, image: MetadataImage) -> Iterator[tuple[str, TopicPartition, int]]:

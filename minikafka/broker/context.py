@@ -78,7 +78,7 @@ class RequestContext(Struct):
 
             raise not_authorized(resource_type)
 
-    def may_any(self, operation: Operation, resource_type: ResourceType) -> bool:
+    def may_on_any_resource(self, operation: Operation, resource_type: ResourceType) -> bool:
         """Return True if the user may do this with at least one resource of the type (KIP-679)."""
         authorizer = self.authorizer
         return authorizer is None or authorizer.allows_any(

@@ -289,8 +289,8 @@ class BrokerLifecycle:
             if key == ApiKey.BROKER_HEARTBEAT:
                 channel.request(key, version, build_request(key, version, shape()))
 
-    def _deadline_after(self, ms: int) -> int:
-        return self._services.clock.monotonic_ms() + ms
+    def _deadline_after(self, delay_ms: int) -> int:
+        return self._services.clock.monotonic_ms() + delay_ms
 
 
 def _listener_fields(name: str, host: str, port: int) -> dict[str, object]:

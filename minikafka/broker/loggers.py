@@ -56,7 +56,7 @@ def change_levels(
     Raises:
         KafkaError: INVALID_REQUEST or INVALID_CONFIG; nothing changes.
     """
-    _check_node(node_id, name)
+    _check_resource_names_this_node(node_id, name)
     ops = tuple(ops)
     for op in ops:
         _check_operation(op)
@@ -75,7 +75,7 @@ def _effective_level(name: str) -> str:
     return min(above, key=_LEVELS.__getitem__, default="FATAL")
 
 
-def _check_node(node_id: BrokerId, name: str) -> None:
+def _check_resource_names_this_node(node_id: BrokerId, name: str) -> None:
     try:
         requested_id = int(name)
     except ValueError:

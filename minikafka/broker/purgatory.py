@@ -193,10 +193,10 @@ class Purgatory:
         self.watch(alarm, (), deadline_ms)
         return alarm
 
-    def expire_all(self, kind: type[Delayed]) -> None:
+    def expire_all(self, operation_type: type[Delayed]) -> None:
         """End the waiting requests of one kind, as if their deadlines had come."""
         for operation in [entry[2] for entry in self._heap]:
-            if isinstance(operation, kind) and not operation.done:
+            if isinstance(operation, operation_type) and not operation.done:
                 operation.finish()
                 operation.expire()
 

@@ -29,7 +29,7 @@ from minikafka.cli.running import interrupt_on_signals
 from minikafka.core.base.words import printable
 from minikafka.harness.passwords import masked_values, password_mask
 from minikafka.harness.user_files import read_text
-from minikafka.system import drop_output, is_closed_pipe
+from minikafka.system import discard_buffered_stdout, is_closed_pipe
 
 TERMINAL_FIGURES = 7
 """Number of figures that fit on a terminal; a pipe and the files get all."""
@@ -172,7 +172,7 @@ def report_results(
             # Neither a closed pipe nor a closed terminal may turn a failure into exit code 0.
             if not (is_closed_pipe(error) or results.signal):
                 raise
-            drop_output()
+            discard_buffered_stdout()
         finally:
             with suppress(OSError):
                 for line in lines:

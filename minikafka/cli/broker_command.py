@@ -27,7 +27,10 @@ from minikafka.cli.running import reduce_garbage_collection, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_broker_id, resolve_config_providers
 from minikafka.cluster.importing.segment_files import ImportRefused
-from minikafka.cluster.listeners.cluster_listeners import listeners_at, security_protocol
+from minikafka.cluster.listeners.cluster_listeners import (
+    listeners_for_address,
+    security_protocol,
+)
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.standalone import (
     Address,
@@ -162,7 +165,7 @@ def _resolve_listeners(
         # The listener that it gets here must not be a way around its TLS and SASL.
         configured = (link,)
     protocol = security_protocol(arguments.security)
-    return listeners_at(*address, configured, arguments.advertised_host, protocol)
+    return listeners_for_address(*address, configured, arguments.advertised_host, protocol)
 
 
 def _resolve_voters(

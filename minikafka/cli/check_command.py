@@ -21,7 +21,12 @@ from minikafka.cli.engines import resolve_dask_scheduler
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.output import progress_bar, show_note, show_text
 from minikafka.cli.running import interrupt_on_signals, run_until_signal
-from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
+from minikafka.system import (
+    discard_buffered_stdout,
+    install_signal_handlers,
+    interrupting_signals,
+    is_closed_pipe,
+)
 
 COMMAND = "minikafka check"
 LOG_INTERVAL_S = 2.0
@@ -86,7 +91,7 @@ def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
         # Other commands exit with 0 if their reader has gone, which would turn a finding into a pass.
         if not is_closed_pipe(error):
             raise
-        drop_output()
+        discard_buffered_stdout()
 
 
 def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
@@ -110,7 +115,7 @@ def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> A
                 task.cancel()
             received.append(number)
 
-        on_signals(asyncio.get_running_loop(), cancel, numbers)
+        install_signal_handlers(asyncio.get_running_loop(), cancel, numbers)
         results.append(await work)
         return 0
 

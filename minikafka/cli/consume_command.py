@@ -107,7 +107,9 @@ def consume(
         consumer = RemoteConsumer(
             clients.cluster, topic, partitions=partitions, isolation=level
         )
-        await clients.admin.retrying(partial(consumer.start, from_beginning=from_beginning))
+        await clients.admin.call_with_retries(
+            partial(consumer.start, from_beginning=from_beginning)
+        )
         await _print_fetched_records(
             consumer, format_records, max_messages, exit_at_end=exit_at_end
         )

@@ -19,7 +19,7 @@ from minikafka.cli.project_state import DetachedCluster, ProjectState, current_p
 from minikafka.cli.running import interrupt_on_signals, poll_until_timeout
 from minikafka.cli.up_options import UpOptions, flags_for_field
 from minikafka.system import (
-    background_options,
+    background_popen_options,
     close_locked,
     describe_exit_code,
     is_private,
@@ -132,7 +132,7 @@ def _start_detached_process(state: ProjectState, options: UpOptions) -> Detached
             stdin=subprocess.PIPE,
             stdout=log,
             stderr=log,
-            **background_options(),
+            **background_popen_options(),
         )
     try:
         assert process.stdin is not None

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from minikafka.system import drop_output, is_closed_pipe, use_utf8_output
+from minikafka.system import discard_buffered_stdout, is_closed_pipe, use_utf8_output
 
 # The machine or a limit of the process causes these errors, so a traceback would not help.
 _EXHAUSTED = {
@@ -71,11 +71,11 @@ def report_failures(command: Callable[[], int]) -> int:
         return 1
     except OSError as error:
         if is_closed_pipe(error):
-            drop_output()
+            discard_buffered_stdout()
             return 0
         if error.errno not in _EXHAUSTED:
             raise
         where = "" if error.filename is None else f" {error.filename}"
         sys.stderr.write(f"minikafka: cannot write{where}: {error.strerror}\n")
-        drop_output()
+        discard_buffered_stdout()
         return 1

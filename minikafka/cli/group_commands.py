@@ -13,7 +13,7 @@ from minikafka.cli.output import on_terminal, show_columns, show_lines, show_not
 from minikafka.cli.target import ClusterClients, Target
 from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
-from minikafka.cluster.waits.group_view import Group, groups_at, read_group
+from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import Shape
@@ -40,9 +40,11 @@ class _GroupSource:
     def _run_in_loop(self, request: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(request, self._loop).result()
 
-    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+    def ask(
+        self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
+    ) -> Any:
         """Return a broker's response."""
-        return self._run_in_loop(self._cluster.send(broker_id, key, shape, highest))
+        return self._run_in_loop(self._cluster.send(broker_id, key, shape, max_version))
 
     def group_coordinator(self, group_id: str) -> int:
         """Return the broker that coordinates a group."""
@@ -64,7 +66,9 @@ class _GroupSource:
 
 async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
     source = _GroupSource(clients)
-    group = await clients.admin.retrying(lambda: source.read(partial(read_group, name=name)))
+    group = await clients.admin.call_with_retries(
+        lambda: source.read(partial(read_group, name=name))
+    )
     if must_exist and group.state == "Dead":
         message = f"there is no group {name!a}; minikafka groups list shows all groups"
         raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, message)
@@ -80,7 +84,9 @@ def list_groups(target: Target) -> int:
         if on_terminal():
             groups = await _GroupSource(clients).read(
                 lambda source: [
-                    group for broker in brokers for group in groups_at(source, broker)
+                    group
+                    for broker in brokers
+                    for group in read_groups_of_coordinator(source, broker)
                 ]
             )
             show_columns(_SUMMARY, sorted(map(_summary_row, groups)))
@@ -98,7 +104,8 @@ def list_groups(target: Target) -> int:
             show_note("minikafka groups list: a coordinator is down, so groups may be missing")
 
     return target.run(
-        "minikafka groups list", lambda clients: clients.admin.retrying(partial(show, clients))
+        "minikafka groups list",
+        lambda clients: clients.admin.call_with_retries(partial(show, clients)),
     )
 
 

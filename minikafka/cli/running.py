@@ -24,7 +24,12 @@ from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.cli.output import printable_lines
 from minikafka.core.base.words import printable
 from minikafka.faults import Fault, Restart
-from minikafka.system import drop_output, interrupting_signals, is_closed_pipe, on_signals
+from minikafka.system import (
+    discard_buffered_stdout,
+    install_signal_handlers,
+    interrupting_signals,
+    is_closed_pipe,
+)
 
 _POLL_S = 0.05
 _WATCH_S = 0.2
@@ -49,7 +54,7 @@ def run_until_signal(work: Coroutine[None, None, int], *, hurry: bool = False) -
     except OSError as error:
         if not is_closed_pipe(error):
             raise
-        drop_output()
+        discard_buffered_stdout()
         return 0
 
 
@@ -148,7 +153,7 @@ async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, hurry: 
         signalled = True
         task.cancel()
 
-    on_signals(loop, cancel_on_signal)
+    install_signal_handlers(loop, cancel_on_signal)
     return await work
 
 

@@ -62,7 +62,7 @@ class Brokers:
     def __init__(
         self,
         racks: Mapping[int, str | None],
-        given: Mapping[str, ConfigInput],
+        user_config: Mapping[str, ConfigInput],
         release: str,
         seeds: Seeds,
         hosting: Hosting | None,
@@ -71,7 +71,7 @@ class Brokers:
         self.ids = self.first_ids = tuple(racks)
         self.data = data
         self.files: FileHosting | None = None
-        self.given = given
+        self.given = user_config
         self.release = release
         self.seeds = seeds
         self.is_simulated = hosting is not None
@@ -124,16 +124,16 @@ class Brokers:
         if isinstance(self._hosting, LocalHosting):
             self._hosting.attach(self.nodes, self.start_node, self.on_fault)
 
-    def choose_voters(self, given: int | None) -> None:
+    def choose_voters(self, voter_count: int | None) -> None:
         """Choose the initial voters. A stored cluster keeps its own voters and brokers."""
-        count = given or (3 if len(self.ids) >= 3 else 1)
+        count = voter_count or (3 if len(self.ids) >= 3 else 1)
         if self.files is None:
             disks = {broker: self.hosting.directory_id(broker) for broker in self.ids[:count]}
         else:
             from minikafka.cluster.nodes.file_hosting import StoredCluster
 
             new = StoredCluster(self.cluster_id, self.ids, racks=self._racks())
-            stored = self.files.load(new, count, is_given=given is not None)
+            stored = self.files.load(new, count, is_given=voter_count is not None)
             for broker, rack in stored.racks.items():
                 self.configs.setdefault(broker, self.config_of(broker, rack))
             self.ids = self.first_ids = tuple(stored.racks)
@@ -144,7 +144,7 @@ class Brokers:
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
         self.first_voters = VoterSet(Voter(*voter) for voter in disks.items())
 
-    def set_ids(self, ids: Iterable[int]) -> None:
+    def set_broker_ids(self, ids: Iterable[int]) -> None:
         """Change which brokers belong to the cluster, also for its next start."""
         self.ids = tuple(ids)
         if self.files is not None:
@@ -190,17 +190,17 @@ class Brokers:
     def _are_connected(self, a: int, b: int) -> bool:
         return self._hosting is None or self._hosting.are_connected(a, b)
 
-    async def start_node(self, broker: int, former: Node | None = None) -> Node:
-        """Start a broker in a new node, or in `former` after `former.kill_broker()`."""
+    async def start_node(self, broker: int, previous_node: Node | None = None) -> Node:
+        """Start a broker in a new node, or in `previous_node` after `former.kill_broker()`."""
         config = self.configs[broker]
-        seeds = self.next_seeds(broker)
+        seeds = self.seeds_for_next_start(broker)
         self.starts[broker] = self.starts.get(broker, 0) + 1
-        location = self.hosting.place(broker, self.listeners)
-        node = former or self._make_node(broker, seeds, location)
+        location = self.hosting.locate_broker(broker, self.listeners)
+        node = previous_node or self._make_node(broker, seeds, location)
         node.refuses_clients = self._refuses_clients
         try:
             await node.run_in_context(
-                node.start_again(config, seeds, location) if former else node.start()
+                node.start_again(config, seeds, location) if previous_node else node.start()
             )
         except BaseException as error:
             # The node's listener may be open already.
@@ -208,7 +208,7 @@ class Brokers:
             if self.files is not None:
                 self.files.raise_if_files_failed(broker, error)
             raise
-        node.use_keys(self.rotated_keys.get(broker, {}))
+        node.use_tls_keys(self.rotated_keys.get(broker, {}))
         self.nodes[broker] = node
         self.bound_listeners[broker] = node.listeners
         if self.addresses:
@@ -255,7 +255,7 @@ class Brokers:
             connections=self.connections,
         )
 
-    def next_seeds(self, broker: int) -> Seeds:
+    def seeds_for_next_start(self, broker: int) -> Seeds:
         """Return the seeds of the broker's next process, which has an incarnation id of its own."""
         start = self.starts.get(broker, 0) + 1
         return self.seeds.child(

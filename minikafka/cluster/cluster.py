@@ -17,7 +17,7 @@ from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.network import Transport
 from minikafka.cluster.admin.acls import AclAdmin
 from minikafka.cluster.admin.client_metrics import MetricsAdmin
-from minikafka.cluster.admin.controller import ask_controller
+from minikafka.cluster.admin.controller import send_controller_request
 from minikafka.cluster.admin.leaders import LeaderAdmin
 from minikafka.cluster.admin.quotas import QuotaAdmin
 from minikafka.cluster.admin.topics import TopicAdmin
@@ -167,9 +167,9 @@ class AsyncCluster:
         )
         self._security = SecurityPlan(own, listeners, config, users, self._transport)
         warn_about(self._security.warnings)
-        self._create_parts(own)
+        self._create_components(own)
 
-    def _create_parts(self, brokers: Brokers) -> None:
+    def _create_components(self, brokers: Brokers) -> None:
         self._nodes = brokers.nodes
         self._view = brokers.view
         self._traffic = brokers.traffic
@@ -250,7 +250,7 @@ class AsyncCluster:
     async def _open_for_clients(self) -> None:
         """Admit clients last, because an application may already be trying to connect."""
         brokers = self._brokers
-        self._security.save_authority()
+        self._security.save_certificate_authority()
         await self._security.create_users()
         brokers.publish_addresses()
         if brokers.before_clients is not None:
@@ -297,7 +297,7 @@ class AsyncCluster:
         broker = max(*self._brokers.starts, files.stored.last_broker if files else 0) + 1
         self._brokers.configs[broker] = self._brokers.config_of(broker, rack)
         node = await self._brokers.start_node(broker)
-        self._brokers.set_ids((*self._brokers.ids, broker))
+        self._brokers.set_broker_ids((*self._brokers.ids, broker))
         deadline = self._brokers.hosting.time.time() + START_TIMEOUT_S
         await node.run_in_context(node.wait_until_ready(deadline))
         return broker
@@ -320,11 +320,13 @@ class AsyncCluster:
             raise ValueError(f"broker {broker} is the only voter: add another voter first")
         if broker in self.voters:
             await self.remove_voter(broker)
-        self._brokers.set_ids(other for other in self._brokers.ids if other != broker)
+        self._brokers.set_broker_ids(other for other in self._brokers.ids if other != broker)
         node = self._nodes.pop(broker, None)
         if node is not None:
             await _stop_node(node)
-        await ask_controller(self._view, ApiKey.UNREGISTER_BROKER, 0, {"broker_id": broker})
+        await send_controller_request(
+            self._view, ApiKey.UNREGISTER_BROKER, 0, {"broker_id": broker}
+        )
 
     async def close(self) -> None:
         """Stop all brokers and release their ports. Further calls have no effect."""
@@ -600,9 +602,9 @@ class AsyncCluster:
 
 def _create_importer(source: ImportSource, folder: str | None) -> Importer | None:
     if folder is not None:
-        from minikafka.cluster.stored_start import skips_import
+        from minikafka.cluster.stored_start import should_skip_import
 
-        if skips_import(folder):
+        if should_skip_import(folder):
             return None
     return Importer(source)
 

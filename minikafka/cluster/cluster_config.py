@@ -18,7 +18,7 @@ from minikafka.system import expand_home
 _OF_ONE_BROKER = ("node.id", "broker.id")
 
 
-def first_broker_id(given: Mapping[str, ConfigInput] | None) -> int:
+def first_broker_id(user_config: Mapping[str, ConfigInput] | None) -> int:
     """Return the id of a cluster's first broker: `node.id` or `broker.id`, or else 1.
 
     Raises:
@@ -27,10 +27,10 @@ def first_broker_id(given: Mapping[str, ConfigInput] | None) -> int:
     >>> first_broker_id({"node.id": 0}), first_broker_id({"broker.id": -1})
     (0, 1)
     """
-    if not given or not any(name in given for name in _OF_ONE_BROKER):
+    if not user_config or not any(name in user_config for name in _OF_ONE_BROKER):
         return 1
     texts = resolve_config_providers(
-        {name: config_text(value) for name, value in given.items()}
+        {name: config_text(value) for name, value in user_config.items()}
     )
     ids = [BROKER_KEYS[name].parse(texts.get(name)) for name in _OF_ONE_BROKER]
     given_ids = [
@@ -52,7 +52,7 @@ def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> s
     return None if data is None else os.path.abspath(expand_home(data))
 
 
-def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
+def shared_config(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     """Return the configs that apply to every broker, and warn about unknown names.
 
     The id of the first broker is left out; `first_broker_id` returns it.
@@ -60,33 +60,35 @@ def shared_config(given: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     Raises:
         ConfigError: a placeholder of a config provider has no value.
     """
-    given = {name: value for name, value in given.items() if name not in _OF_ONE_BROKER}
-    if any("${" in value for value in given.values() if isinstance(value, str)):
-        given = resolve_config_providers(
-            {name: config_text(value) for name, value in given.items()}
+    user_config = {
+        name: value for name, value in user_config.items() if name not in _OF_ONE_BROKER
+    }
+    if any("${" in value for value in user_config.values() if isinstance(value, str)):
+        user_config = resolve_config_providers(
+            {name: config_text(value) for name, value in user_config.items()}
         )
-    if any(name not in BROKER_KEYS for name in given):
+    if any(name not in BROKER_KEYS for name in user_config):
         from minikafka.core.base.config_names import unknown_configs
 
-        unknown = unknown_configs(given)
+        unknown = unknown_configs(user_config)
         if unknown:
             message = f"Kafka does not know these configs, so they have no effect: {', '.join(unknown)}"
             warn_about([message])
-    return dict(given)
+    return dict(user_config)
 
 
-def resolve_config_providers(given: Mapping[str, str]) -> dict[str, str]:
+def resolve_config_providers(user_config: Mapping[str, str]) -> dict[str, str]:
     """Return the configs of a broker with the values of their config providers.
 
     Raises:
         ConfigError: a placeholder in a config of brokers has no value.
     """
-    if not any("${" in text for text in given.values()):
-        return dict(given)
+    if not any("${" in text for text in user_config.values()):
+        return dict(user_config)
     from minikafka.cluster.security.config_providers import resolve_placeholders
     from minikafka.core.base.config_names import is_broker_config
 
-    return resolve_placeholders(given, os.environ, is_broker_config)
+    return resolve_placeholders(user_config, os.environ, is_broker_config)
 
 
 def warn_about(problems: Iterable[str]) -> None:

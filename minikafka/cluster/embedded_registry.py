@@ -34,14 +34,18 @@ class EmbeddedRegistry:
         ValueError: `wanted` is not a port, or `hosts` cannot take effect.
     """
 
-    def __init__(self, wanted: bool | int, host: str | None, hosts: Sequence[str]) -> None:
+    def __init__(
+        self, enabled_or_port: bool | int, host: str | None, hosts: Sequence[str]
+    ) -> None:
         self._registry: SchemaRegistryServer | None = None
-        if isinstance(wanted, bool):
-            self._port = 0 if wanted else None
-        elif 0 <= wanted < 65_536:
-            self._port = wanted
+        if isinstance(enabled_or_port, bool):
+            self._port = 0 if enabled_or_port else None
+        elif 0 <= enabled_or_port < 65_536:
+            self._port = enabled_or_port
         else:
-            raise ValueError(f"schema_registry must be True, False or a port, not {wanted!r}")
+            raise ValueError(
+                f"schema_registry must be True, False or a port, not {enabled_or_port!r}"
+            )
         if hosts and self._port is None:
             raise ValueError("hosts are names of the schema registry: add schema_registry=True")
         for name in hosts:

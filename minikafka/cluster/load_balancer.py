@@ -23,7 +23,7 @@ class LoadBalancer:
         if self._address is None:
             listeners = self._brokers.listeners.first
             index = next(n for n, listener in enumerate(listeners) if listener.is_advertised)
-            self._address = self._brokers.hosting.balance(
+            self._address = self._brokers.hosting.open_load_balancer(
                 listeners[index], index, lambda: self._next_healthy_node(index)
             )
         return self._address

@@ -107,7 +107,7 @@ class Changes:
             if waiter in self._waiters:
                 self._waiters.remove(waiter)
 
-    async def before_next_check(self, attempts: Attempts, time: TimeSource) -> None:
+    async def sleep_until_next_check(self, attempts: Attempts, time: TimeSource) -> None:
         """Sleep until a condition that did not hold is worth checking again."""
         if attempts.is_unfinished:
             await asyncio.sleep(0)
@@ -144,7 +144,7 @@ class Changes:
         while not attempts.succeeded():
             if self._processor_time is not None:
                 attempts.rest_s = max(attempts.rest_s, rest_min_s)
-            await self.before_next_check(attempts, time)
+            await self.sleep_until_next_check(attempts, time)
 
 
 class Attempts:

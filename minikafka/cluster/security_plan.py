@@ -55,7 +55,7 @@ class SecurityPlan:
         self,
         brokers: Brokers,
         listeners: ClusterListeners,
-        given: Mapping[str, ConfigInput],
+        user_config: Mapping[str, ConfigInput],
         users: Mapping[str, str] | None,
         transport: Transport,
     ) -> None:
@@ -66,7 +66,7 @@ class SecurityPlan:
         link = None
         if brokers.is_simulated:
             listeners = _without_tls(listeners)
-        elif transport == "tcp" and "controller.listener.names" in given:
+        elif transport == "tcp" and "controller.listener.names" in user_config:
             from minikafka.core.base.config_listeners import secured_controller_listener
 
             first = brokers.configs[listeners.first_id]
@@ -75,12 +75,12 @@ class SecurityPlan:
         is_plain = link is None and all(
             listener.protocol == "PLAINTEXT" for listener in listeners.first
         )
-        if is_plain and users is None and not concerns_security(given):
+        if is_plain and users is None and not concerns_security(user_config):
             return
         # Imported here because most clusters are plaintext.
         from minikafka.cluster.security.cluster_security import ClusterSecurity
 
-        texts = {name: config_text(value) for name, value in given.items()}
+        texts = {name: config_text(value) for name, value in user_config.items()}
         security = ClusterSecurity(
             listeners.first,
             texts,
@@ -118,10 +118,10 @@ class SecurityPlan:
         )
         return self._kept.open
 
-    def save_authority(self) -> None:
+    def save_certificate_authority(self) -> None:
         """Store the certificate authority in the folder `data`, if the cluster has both."""
         if self._kept is not None:
-            self._kept.save_authority()
+            self._kept.save_certificate_authority()
 
     def close(self) -> None:
         """Remove the keys of a cluster with `data` from the folder for temporary files."""

@@ -25,7 +25,7 @@ from minikafka.cluster.nodes.data_directory import DataDirectory
 from minikafka.cluster.nodes.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
-from minikafka.cluster.stored_notes import config_notes
+from minikafka.cluster.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
 from minikafka.core.base.clock import LoopClock
@@ -180,10 +180,10 @@ class StandaloneSecurity:
         self.warnings += self.cluster.warnings
         self.opener = None if link is None else LinkOpener(self.cluster)
 
-    def save_authority(self) -> None:
+    def save_certificate_authority(self) -> None:
         """Store the certificate authority in the data directory, if the broker has both."""
         if self._certificates is not None:
-            self._certificates.save_authority()
+            self._certificates.save_certificate_authority()
 
     def close(self) -> None:
         """Remove the keys, as far as no other broker needs them."""
@@ -236,7 +236,7 @@ class StandaloneBroker:
                 default_cluster_id=cluster_id,
             )
             cluster_id = self._directory.cluster_id
-            storage = self._directory.watched_storage(loop, self._on_disk_failure)
+            storage = self._directory.create_fail_stop_storage(loop, self._on_disk_failure)
         if options.import_from and not storage.list(""):
             self._import_logs(storage, config, cluster_id)
         elif options.import_from:
@@ -301,12 +301,12 @@ class StandaloneBroker:
 
         if self.security.cluster is None:
             return ClientAccess(self.address)
-        from minikafka.cluster.security.scram_users import has_other_password
+        from minikafka.cluster.security.scram_users import has_different_password
 
         listener = next(listener for listener in self._node.listeners if listener.is_advertised)
         access = self.security.cluster.access(listener, self.address)
         image = self._node.broker.image
-        if access.user and has_other_password(image, access.mechanism, *access.user):
+        if access.user and has_different_password(image, access.mechanism, *access.user):
             lacks = f"the password of {access.user[0]} that the cluster has stored"
             return replace(access, user=None, lacks=(*access.lacks, lacks))
         return access
@@ -357,7 +357,7 @@ class StandaloneBroker:
             deadline_ms = clock.monotonic_ms() + int(timeout_s * 1000)
             if not await metadata.wait_for_controller(deadline_ms):
                 raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")
-            self.security.save_authority()
+            self.security.save_certificate_authority()
             return
         registered = loop.create_task(self._node.wait_until_ready(loop.time() + timeout_s))
         self.failed.add_done_callback(lambda _: registered.cancel())
@@ -370,9 +370,9 @@ class StandaloneBroker:
             raise TimeoutError(
                 f"not registered within {timeout_s:g} s{self.registration_problem}"
             ) from error
-        self.security.save_authority()
+        self.security.save_certificate_authority()
         await self._create_users()
-        for note in config_notes(self._node.broker, self.options.config):
+        for note in describe_overridden_configs(self._node.broker, self.options.config):
             logger.warning("%s", note)
 
     async def _create_users(self) -> None:

@@ -23,7 +23,7 @@ _INTERNAL_TOPICS = {
 _NAMES_MAX = 3
 
 
-def config_notes(broker: Broker, given: Collection[str]) -> Iterator[str]:
+def describe_overridden_configs(broker: Broker, config_names: Collection[str]) -> Iterator[str]:
     """Yield a line for each of these static configs that the stored metadata overrides."""
     image = broker.image
     config = broker.config
@@ -31,7 +31,11 @@ def config_notes(broker: Broker, given: Collection[str]) -> Iterator[str]:
         option = f"--entity-name {entity}" if entity else "--entity-default"
         for name, stored in image.configs.get((BROKER_RESOURCE, entity), {}).items():
             key = BROKER_KEYS.get(name)
-            if key is not None and name in given and key.parse(stored) != config.value(name):
+            if (
+                key is not None
+                and name in config_names
+                and key.parse(stored) != config.value(name)
+            ):
                 # The values are left out, because some are passwords.
                 yield (
                     f"the config {name} has no effect, because the cluster has stored another "
@@ -46,14 +50,14 @@ def config_notes(broker: Broker, given: Collection[str]) -> Iterator[str]:
                 f"{prefix}.replication.factor": len(partitions[0].replicas),
             }
             for name, count in shape.items():
-                if name in given and config.get_int(name) != count:
+                if name in config_names and config.get_int(name) != count:
                     yield (
                         f"the config {name} has no effect, because {topic} was created with "
                         f"{count}. Only a cluster in a new folder takes another value"
                     )
 
 
-def expiry_notes(brokers: Collection[Broker]) -> Iterator[str]:
+def describe_expired_data(brokers: Collection[Broker]) -> Iterator[str]:
     """Yield a line about the partitions, and one about the offsets, that have outlived retention."""
     topics: set[str] = set()
     groups: set[str] = set()

@@ -10,7 +10,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.file_hosting import stored_cluster
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.stored_notes import config_notes, expiry_notes
+from minikafka.cluster.stored_notes import describe_expired_data, describe_overridden_configs
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.quorum.election import LogEnd
 from minikafka.core.quorum.log_survey import LogSurvey
@@ -24,7 +24,7 @@ CATCH_UP_S = 5.0
 """How long it then waits for the followers."""
 
 
-def skips_import(folder: str) -> bool:
+def should_skip_import(folder: str) -> bool:
     """Return True, with a note, if a folder has a cluster. The source may be gone by then."""
     with suppress(DataDirectoryRefused):  # the start reports it
         if (stored := stored_cluster(folder)) and stored.runs:
@@ -77,7 +77,9 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
         await waits.wait_in_sync(timeout=CATCH_UP_S)
 
 
-async def explain_stored_state(brokers: Brokers, waits: Waits, given: Collection[str]) -> None:
+async def explain_stored_state(
+    brokers: Brokers, waits: Waits, config_names: Collection[str]
+) -> None:
     """Log which of the user's configs have no effect, and what is about to expire."""
     running = [node.broker for node in brokers.nodes.values()]
     runners = [runner for broker in running for runner in broker.groups.all()]
@@ -85,6 +87,8 @@ async def explain_stored_state(brokers: Brokers, waits: Waits, given: Collection
         await waits.wait_until(
             lambda: not any(runner.loading for runner in runners), CATCH_UP_S
         )
-    notes = [note for broker in running for note in config_notes(broker, given)]
-    for note in dict.fromkeys([*notes, *expiry_notes(running)]):
+    notes = [
+        note for broker in running for note in describe_overridden_configs(broker, config_names)
+    ]
+    for note in dict.fromkeys([*notes, *describe_expired_data(running)]):
         logger.warning("%s", note)

@@ -213,7 +213,9 @@ class Cluster(Blocking):
         self._thread.call(record_cache.begin_wait)
         try:
             while not attempts.succeeded():
-                self._thread.run(self._cluster._waits.before_next_check(attempts, countdown))
+                self._thread.run(
+                    self._cluster._waits.sleep_until_next_check(attempts, countdown)
+                )
         except TimeoutError as error:
             # Drop the inner frames, which would hide the test's own line.
             raise add_blocked_loop_hint(error).with_traceback(None) from None

@@ -15,7 +15,7 @@ from minikafka.system import (
     POLL_S,
     ProcessFamily,
     describe_exit_code,
-    detached_options,
+    detached_popen_options,
     resolve_command,
 )
 
@@ -58,7 +58,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         self._on_line = on_line
         self.family = ProcessFamily()
         environment = {**os.environ, **variables, **self.family.variables}
-        self._options = {"env": environment, "cwd": folder, **detached_options()}
+        self._options = {"env": environment, "cwd": folder, **detached_popen_options()}
         self._options |= self.family.options if may_detach else {}
         self._transport: asyncio.SubprocessTransport | None = None
         self._rests = dict.fromkeys(streams, b"")

@@ -111,7 +111,7 @@ class HttpServer:
         self._listener = await listen(self._create_protocol, self._host, self._port)
         self._port = self._listener.sockets[0].getsockname()[1]
         if self._thread is not None:
-            self._thread.before_close(self._close)
+            self._thread.run_before_close(self._close)
 
     async def preload(self) -> None:
         """Import aiohttp now, so that the first request does not wait for it."""

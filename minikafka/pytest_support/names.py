@@ -51,10 +51,10 @@ class PluginOptions:
             self._converters[flag] = convert
         self._options[flag] = group, group.options[-1]
 
-    def add_setting(self, name: str, description: str, kind: str) -> None:
+    def add_setting(self, name: str, description: str, ini_type: str) -> None:
         """Add a setting of the configuration file, unless another plugin has it."""
         if name not in self._definitions:
-            self._parser.addini(name, description, type=kind)
+            self._parser.addini(name, description, type=ini_type)
             self._settings[name] = self._definitions.get(name)
 
     def withdraw_on_conflict(self) -> None:
@@ -142,16 +142,16 @@ def options_of(config: pytest.Config) -> PluginOptions:
     return options
 
 
-def prefer_other_fixtures(manager: pytest.PytestPluginManager, ours: ModuleType) -> None:
+def prefer_other_fixtures(manager: pytest.PytestPluginManager, our_plugin: ModuleType) -> None:
     """Register the fixtures of earlier plugins again, if our plugin has just overridden them."""
     overridden = {
         _fixture_name(attribute, value): (attribute, value)
         for _, plugin in manager.list_name_plugin()
         if isinstance(plugin, ModuleType)
-        and plugin is not ours
+        and plugin is not our_plugin
         and not plugin.__name__.endswith("conftest")
         for attribute, value in tuple(vars(plugin).items())
-        if _fixture_name(attribute, value) in ours.__all__
+        if _fixture_name(attribute, value) in our_plugin.__all__
     }
     if overridden:
         again = ModuleType("minikafka-other-fixtures")

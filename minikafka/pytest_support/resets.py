@@ -8,8 +8,8 @@ from contextlib import contextmanager, suppress
 from minikafka.cluster.internals import snapshots_of
 from minikafka.cluster.snapshots.saved_cluster import (
     SavedCluster,
+    apply_snapshot_difference,
     to_snapshot,
-    with_changes,
 )
 from minikafka.cluster.sync import Cluster, parts_of
 
@@ -17,7 +17,7 @@ from minikafka.cluster.sync import Cluster, parts_of
 class Resets:
     """Keeps one snapshot of a cluster up to date between tests, and restores it after them.
 
-    `ExistingCluster` has the same `cleaned` and `begin_keeping`.
+    `ExistingCluster` has the same `clean_up_after_test` and `begin_keeping_changes`.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -28,7 +28,7 @@ class Resets:
         self._version: object = None
 
     @contextmanager
-    def cleaned(self, was_used: Callable[[], object]) -> Iterator[None]:
+    def clean_up_after_test(self, was_used: Callable[[], object]) -> Iterator[None]:
         """Undo the changes of a test at its end, unless `was_used()` is false."""
         self._thread.call(self._update_snapshot)
         try:
@@ -43,7 +43,7 @@ class Resets:
         has_requests = len(self.cluster.requests) > 0
         return has_requests or self._thread.call(self._snapshots.version) != self._version
 
-    def begin_keeping(self) -> Callable[[], None]:
+    def begin_keeping_changes(self) -> Callable[[], None]:
         """Exempt the changes from the reset until the returned function is called."""
         before = self._try_snapshot()
 
@@ -51,7 +51,7 @@ class Resets:
             after = self._try_snapshot()
             base = self._saved
             if base and before and after and base.running == before.running == after.running:
-                self._saved = with_changes(base, before, after)
+                self._saved = apply_snapshot_difference(base, before, after)
 
         return stop_keeping
 

@@ -200,10 +200,10 @@ class SimHosting:
         self.ports += [listener.port for listener in bound if listener.port not in self.ports]
         return bound
 
-    def balance(
+    def open_load_balancer(
         self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
     ) -> str:
-        """Add the host `load-balancer`; see `Hosting.balance`."""
+        """Add the host `load-balancer`; see `Hosting.open_load_balancer`."""
         network = self._loop.network
 
         def pick_broker_address() -> tuple[str, int] | None:
@@ -217,7 +217,7 @@ class SimHosting:
         network.balanced[host.ip, _FIRST_PORT] = pick_broker_address
         return f"{host.name}:{_FIRST_PORT}"
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return listeners, clock, storage and network for one start of a broker.
 
         Every broker has a host of its own, so all of them have the same ports.

@@ -30,18 +30,21 @@ _CHANGES_BROKER = re.compile(
 )
 
 
-def needs_docker_error(what: str) -> NotImplementedError:
+def needs_docker_error(feature: str) -> NotImplementedError:
     """Return the error for something that only a real container can do."""
     return NotImplementedError(
-        f"{what} needs a real container, but minikafka serves this one without Docker: use the "
+        f"{feature} needs a real container, but minikafka serves this one without Docker: use the "
         "methods of container.cluster, or run this test on Docker"
     )
 
 
-def release_of(image: str) -> str:
+def kafka_release_of_image(image: str) -> str:
     """Return the Kafka release in an image, or the nearest one that minikafka emulates.
 
-    >>> release_of("confluentinc/cp-kafka:7.6.0"), release_of("mirror:5000/apache/kafka:3.9.1")
+    >>> (
+    ...     kafka_release_of_image("confluentinc/cp-kafka:7.6.0"),
+    ...     kafka_release_of_image("mirror:5000/apache/kafka:3.9.1"),
+    ... )
     ('3.6', '3.9')
     """
     name, _, tag = image.partition("@")[0].rpartition("/")[2].partition(":")

@@ -18,8 +18,8 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.sync import Cluster, parts_of
 from minikafka.testcontainers.container_settings import (
     broker_settings,
+    kafka_release_of_image,
     needs_docker_error,
-    release_of,
     script_variables,
     with_host_listeners,
 )
@@ -58,7 +58,7 @@ class LocalContainer:
         self.status = "running"
         self._variables = {name: str(value) for name, value in variables.items()}
         if redpanda_port is None:
-            self._release = release_of(image)
+            self._release = kafka_release_of_image(image)
         else:
             self._release = _REDPANDA_RELEASE
             self._variables["KAFKA_LISTENERS"] = f"PLAINTEXT://:{redpanda_port}"

@@ -42,7 +42,7 @@ async def test_every_listener_accepts_both_addresses_after_faults() -> None:
         node = brokers_of(cluster).nodes[2]
         await node.wait_until_ready(node.time.time() + 60)
         node.drop_connects()
-        node.answer_connects()
+        node.stop_dropping_connects()
         await cluster.stop_schema_registry()
         await cluster.start_schema_registry()
         for address in (

@@ -9,7 +9,7 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, KafkaError
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.admin.controller import explaining_lost_majority
+from minikafka.cluster.admin.controller import explain_errors_from_lost_majority
 from minikafka.core.base.errors import ErrorCode
 from tests.support.patience import PATIENCE_S
 
@@ -178,7 +178,10 @@ async def test_error_keeps_its_message_while_most_voters_are_up() -> None:
     async with AsyncCluster(3, SMALL, seed=1) as cluster:
         await cluster.crash(3)
         refused = KafkaError(ErrorCode.REQUEST_TIMED_OUT, "channel to 2: timed out")
-        with pytest.raises(KafkaError) as raised, explaining_lost_majority(cluster._view):
+        with (
+            pytest.raises(KafkaError) as raised,
+            explain_errors_from_lost_majority(cluster._view),
+        ):
             raise refused
         assert raised.value is refused
 

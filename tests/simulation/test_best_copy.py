@@ -35,7 +35,7 @@ SCHEMAS = ['"int"', '"long"']
 @pytest.fixture(autouse=True)
 def _processes_with_files(monkeypatch):
     """Give the brokers static voters, locked directories, and logs that are read from files."""
-    place = SimHosting.place
+    place = SimHosting.locate_broker
 
     def place_with_files(hosting, broker, listeners):
         disk = hosting.disk(broker)
@@ -48,7 +48,7 @@ def _processes_with_files(monkeypatch):
             is_from_files=True,
         )
 
-    monkeypatch.setattr(SimHosting, "place", place_with_files)
+    monkeypatch.setattr(SimHosting, "locate_broker", place_with_files)
     monkeypatch.setattr(SimHosting, "directory_id", lambda hosting, broker: ZERO_ID)
 
 

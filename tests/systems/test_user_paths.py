@@ -57,7 +57,11 @@ def serving(*arguments: str) -> Iterator[subprocess.Popen[str]]:
     family = system.ProcessFamily()
     command = [*MINIKAFKA, *arguments]
     with family.start(
-        command, os.environ, stdout=subprocess.PIPE, text=True, **system.detached_options()
+        command,
+        os.environ,
+        stdout=subprocess.PIPE,
+        text=True,
+        **system.detached_popen_options(),
     ) as process:
         try:
             yield process

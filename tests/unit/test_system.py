@@ -17,7 +17,7 @@ from minikafka import system
 WAITS = "import os, time; print(os.getpid(), flush=True); time.sleep(600)"
 STARTS = f"""
 import subprocess, sys, time
-subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.detached_options()!r})
+subprocess.Popen([sys.executable, "-c", {WAITS!r}], stdout=1, **{system.detached_popen_options()!r})
 time.sleep(float(sys.argv[1]))
 """
 WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]", ""]
@@ -51,7 +51,7 @@ def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(os, "killpg", refuse, raising=False)
     family = system.ProcessFamily()
     with family.start(
-        [sys.executable, "-c", WAITS], os.environ, **system.detached_options()
+        [sys.executable, "-c", WAITS], os.environ, **system.detached_popen_options()
     ) as first:
         family.close()
     assert first.returncode
@@ -134,12 +134,12 @@ def test_last_holder_removes_a_folder(tmp_path: Path) -> None:
     """A folder that is gone cannot be held."""
     folder = tmp_path / "shared"
     folder.mkdir()
-    for holder in [system.hold_folder(folder) for _ in range(2)]:
+    for holder in [system.hold_shared_folder(folder) for _ in range(2)]:
         assert holder is not None
         assert folder.exists()
-        system.release_folder(holder, folder)
+        system.release_shared_folder(holder, folder)
     assert list(tmp_path.iterdir()) == []
-    assert system.hold_folder(folder) is None
+    assert system.hold_shared_folder(folder) is None
 
 
 def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:

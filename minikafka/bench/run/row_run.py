@@ -38,7 +38,7 @@ from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.config import config_text
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
-from minikafka.system import processor_waits
+from minikafka.system import cpu_wait_seconds_by_thread
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -301,7 +301,9 @@ class _Run:
                 task.cancel()
 
     def _processor_wait_s(self) -> float:
-        return 0.0 if self._is_virtual else sum(processor_waits([os.getpid()]).values())
+        return (
+            0.0 if self._is_virtual else sum(cpu_wait_seconds_by_thread([os.getpid()]).values())
+        )
 
     async def _supervise_and_sample(self) -> None:
         shown = -1

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
 
-from minikafka.broker.apis.k19_create_topics import create_topics
+from minikafka.broker.apis.k19_create_topics import handle_create_topics
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
@@ -52,7 +52,7 @@ async def create_missing_topics(names: Iterable[str], context: RequestContext) -
     config = context.broker.config
     brokers = _broker_count(context)
     await request_topic_creation(
-        [creatable_topic(name, config, brokers) for name in names], context
+        [build_creatable_topic(name, config, brokers) for name in names], context
     )
 
 
@@ -72,7 +72,7 @@ async def request_topic_creation(
         if broker.is_controller:
             now_ms = broker.clock.monotonic_ms()
             own = RequestContext(broker, version, context.client_id, 0, now_ms)
-            results = await create_topics(request, own)
+            results = await handle_create_topics(request, own)
             response = build_response(ApiKey.CREATE_TOPICS, version, results)
         else:
             response = await forward(broker.services, ApiKey.CREATE_TOPICS, version, request)
@@ -94,7 +94,7 @@ def _broker_count(context: RequestContext) -> int:
     return max(len(context.broker.image.brokers), len(context.broker.quorum.machine.voters))
 
 
-def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
+def build_creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
     """Return a topic for a CreateTopics request, with Kafka's configs if it is internal.
 
     DIVERGENCE(internal-topic-replicas): Kafka does not create internal topics with more
@@ -107,14 +107,18 @@ def creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
         )
     prefix, fixed = _INTERNAL[name]
 
-    def capped_default(key: str, most: int) -> int:
-        return config.get_int(key) if key in config.explicit else min(config.get_int(key), most)
+    def config_or_capped_default(key: str, maximum: int) -> int:
+        return (
+            config.get_int(key) if key in config.explicit else min(config.get_int(key), maximum)
+        )
 
-    factor = capped_default(f"{prefix}.replication.factor", brokers)
+    factor = config_or_capped_default(f"{prefix}.replication.factor", brokers)
     configs = dict(fixed)
     if name != OFFSETS_TOPIC:
         # DIVERGENCE(internal-topic-replicas): otherwise a single broker could write nothing.
-        configs["min.insync.replicas"] = str(capped_default(f"{prefix}.min.isr", factor))
+        configs["min.insync.replicas"] = str(
+            config_or_capped_default(f"{prefix}.min.isr", factor)
+        )
     configs["segment.bytes"] = str(config.get_int(f"{prefix}.segment.bytes"))
     partitions = config.get_int(f"{prefix}.num.partitions")
     return new_topic_shape(name, partitions, factor, configs.items())

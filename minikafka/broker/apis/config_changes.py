@@ -65,7 +65,10 @@ async def change_configs(
         ),
     )
     checked = [
-        (resource, refusal or _handle_locally(resource, context, command.validate_only))
+        (
+            resource,
+            refusal or _handle_resource_locally(resource, context, command.validate_only),
+        )
         for resource, refusal in zip(command.resources, checks, strict=True)
     ]
     left = tuple(resource for resource, refusal in checked if refusal is None)
@@ -91,7 +94,7 @@ def _resource_result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
     }
 
 
-def _handle_locally(
+def _handle_resource_locally(
     resource: ConfigResource, context: RequestContext, validate_only: bool
 ) -> ConfigRefusal | None:
     """Check the permission, and change levels of loggers; None leaves it to the controller."""
@@ -124,7 +127,7 @@ async def _alter_on_controller(
             for result in results
         }
     version = context.api_version
-    request = build_request(api_key, version, _controller_request(command))
+    request = build_request(api_key, version, _build_controller_request(command))
     answer = await forward(
         broker.services,
         api_key,
@@ -155,7 +158,7 @@ def _parse_resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
     )
 
 
-def _controller_request(command: AlterConfigs) -> Shape:
+def _build_controller_request(command: AlterConfigs) -> Shape:
     """Return the request for the controller. AlterConfigs has no field for the operation."""
 
     def config_shape(op: ConfigOp) -> Shape:

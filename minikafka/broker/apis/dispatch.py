@@ -126,11 +126,11 @@ class Dispatcher:
                 return
         result = self._run_handler(registration, request, context)
         if isinstance(result, Deferred):
-            self._answer_later(header, request, result, connection, slot, client_frame)
+            self._respond_when_done(header, request, result, connection, slot, client_frame)
         else:
             self._send_response(header, request, result, slot, client_frame)
 
-    def _answer_later(
+    def _respond_when_done(
         self,
         header: RequestHeader,
         request: Any,
@@ -173,7 +173,7 @@ class Dispatcher:
         links.deliver(
             connection.client_id,
             self._broker.node_id,
-            connection.when_unmuted,
+            connection.call_when_unmuted,
             on_arrival,
             size=len(frame),
         )
@@ -201,7 +201,7 @@ class Dispatcher:
         registration = REGISTERED[api_key]
         if from_broker or client_id == MANAGEMENT_CLIENT:
             return self._call_handler(registration, request, context)
-        return self._call_for_client(registration, request, context)
+        return self._call_for_in_process_client(registration, request, context)
 
     def _call_handler(
         self, registration: Registration, request: Any, context: RequestContext
@@ -235,7 +235,7 @@ class Dispatcher:
         result.on_done(on_handler_done)
         return answer
 
-    def _call_for_client(
+    def _call_for_in_process_client(
         self, registration: Registration, request: Any, context: RequestContext
     ) -> Deferred[Any]:
         """Answer a request that a client in this process sent as an object."""
@@ -244,7 +244,7 @@ class Dispatcher:
         if faulty is None:
             answer = self._call_handler(registration, request, context)
         else:
-            answer = self._get_injector().run(faulty)
+            answer = self._get_fault_injector().run(faulty)
         faults = () if faulty is None else faulty.injection.faults
         later: Deferred[Any] = Deferred()
 
@@ -263,7 +263,7 @@ class Dispatcher:
         answer.on_done(record_in_journal)
         return later
 
-    def _get_injector(self) -> FaultInjector:
+    def _get_fault_injector(self) -> FaultInjector:
         if self._injector is None:
             # Imported with the first fault rule.
             from minikafka.broker.apis.fault_injection import FaultInjector
@@ -286,7 +286,9 @@ class Dispatcher:
             return None
         from minikafka.broker.apis.fault_injection import FaultyRequest
 
-        injection = self._get_injector().decide(registration.key, request, context.client_id)
+        injection = self._get_fault_injector().decide(
+            registration.key, request, context.client_id
+        )
         if injection is None:
             return None
         return FaultyRequest(injection, registration, request, context, connection)
@@ -306,12 +308,12 @@ class Dispatcher:
             except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
                 logger.debug("closing a connection: %s", error)
                 journal.add_frame(broker, header, frame, request, None, None, faults)
-                journal.add_close(broker, header, str(error))
+                journal.add_connection_close(broker, header, str(error))
                 slot.hang_up(str(error))
                 return
             self._write_response(header, request, response, slot, frame, faults)
 
-        self._get_injector().run(faulty).on_done(on_handler_done)
+        self._get_fault_injector().run(faulty).on_done(on_handler_done)
 
     def _run_without_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request; the value is its response object, or None for a request without one."""
@@ -410,7 +412,7 @@ class Dispatcher:
                 journal = self._traffic.journal
                 broker = self._broker.node_id
                 journal.add_frame(broker, header, client_frame, request, None, None)
-                journal.add_close(broker, header, str(error) or "the broker stops")
+                journal.add_connection_close(broker, header, str(error) or "the broker stops")
             slot.close(str(error))
             return
         self._send_response(header, request, value, slot, client_frame)
@@ -499,14 +501,16 @@ class Dispatcher:
                 header.api_key, header.api_version, self._release
             )
             if other is not None:
-                self._traffic.journal.add_unserved(reason, other)
+                self._traffic.journal.add_unsupported_request(reason, other)
                 reason += f'; use another release of the client, or version="{other}"'
             slot.refuse(reason, frame)
             return
         # Imported here because a cluster that no client connects to does not need it.
-        from minikafka.broker.apis.k18_api_versions import unsupported_version
+        from minikafka.broker.apis.k18_api_versions import unsupported_version_response
 
-        response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version(self._release))
+        response = build_response(
+            ApiKey.API_VERSIONS, 0, unsupported_version_response(self._release)
+        )
         slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
 
 

@@ -130,7 +130,7 @@ class FaultInjector:
         answer = (
             self._broker.work.spawn(self._run_with_delays(faulty))
             if waits
-            else self._run_and_inject(faulty)
+            else self._run_and_inject_faults(faulty)
         )
         if connection is None or injection.dropped:
             return answer
@@ -163,21 +163,23 @@ class FaultInjector:
         return later
 
     async def _run_with_delays(self, faulty: FaultyRequest) -> Any:
-        await self._wait_for_delays_and_holds(faulty.injection, after=False)
-        for fault in faulty.injection.hold_faults(after=False):
+        await self._wait_for_delays_and_holds(faulty.injection, after_handler=False)
+        for fault in faulty.injection.faults_holding_request(after=False):
             if fault.drops_held:
                 faulty.injection.dropped = fault.rule
         now_ms = self._broker.clock.monotonic_ms()
         late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
-        value = await wait_for(self._run_and_inject(late))
-        await self._wait_for_delays_and_holds(faulty.injection, after=True)
+        value = await wait_for(self._run_and_inject_faults(late))
+        await self._wait_for_delays_and_holds(faulty.injection, after_handler=True)
         return value
 
-    async def _wait_for_delays_and_holds(self, injection: Injection, *, after: bool) -> None:
-        delay_s = injection.delay_s(after=after)
+    async def _wait_for_delays_and_holds(
+        self, injection: Injection, *, after_handler: bool
+    ) -> None:
+        delay_s = injection.delay_s(after=after_handler)
         if delay_s:
             await self._broker.purgatory.pause(round(delay_s * 1000))
-        for fault in injection.hold_faults(after=after):
+        for fault in injection.faults_holding_request(after=after_handler):
             await wait_for(self._wait_for_release(fault))
 
     def _wait_for_release(self, fault: ActiveFault) -> Deferred[bool]:
@@ -187,7 +189,7 @@ class FaultInjector:
         deadline_ms = self._broker.clock.monotonic_ms() + _HELD_MS
         return self._broker.purgatory.wait(lambda: fault.released, (condition,), deadline_ms)
 
-    def _run_and_inject(self, faulty: FaultyRequest) -> Deferred[Any]:
+    def _run_and_inject_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request as far as the rules let it, and write their errors into the response."""
         injection = faulty.injection
         version = faulty.context.api_version
@@ -234,12 +236,13 @@ class FaultInjector:
                 if error.open_ended or not everything:
                     parts = [part for part in parts_of(response) if error.rule.wants(part)]
                 placed = dict.fromkeys(
-                    _error_scope(error, key, version, part) for part in parts
+                    _widen_to_failing_topic_or_group(error, key, version, part)
+                    for part in parts
                 )
                 wrong = build_error_response(key, version, tuple(placed), error.code)
                 response = merge_errors(response, wrong)
                 if key == ApiKey.FETCH:
-                    self._mark_for_resend(response.session_id, parts)
+                    self._mark_fetch_partitions_for_resend(response.session_id, parts)
             return response
 
         if left:
@@ -271,7 +274,9 @@ class FaultInjector:
         rest, left = remove_parts(request, lambda part: self._resolve_topic(part) in gone)
         return rest, left or key == ApiKey.METADATA
 
-    def _mark_for_resend(self, session_id: int, parts: Collection[Part]) -> None:
+    def _mark_fetch_partitions_for_resend(
+        self, session_id: int, parts: Collection[Part]
+    ) -> None:
         """Let a fetch session read partitions again whose records an error has replaced."""
         session = self._broker.fetch_sessions.peek(session_id)
         if session is None:
@@ -312,7 +317,9 @@ def _error_response(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     return answer
 
 
-def _error_scope(error: PartError, key: ApiKey, version: int, part: Part) -> Part:
+def _widen_to_failing_topic_or_group(
+    error: PartError, key: ApiKey, version: int, part: Part
+) -> Part:
     """Return the topic or group of a partition if the rule fails it as a whole."""
     rule = error.rule
     if key in _WITH_TOPIC_ERRORS and rule.partition is None:

@@ -53,14 +53,14 @@ def check_can_describe_group(context: RequestContext, group_id: str) -> None:
     check_group_id(group_id)
 
 
-def check_subscription(context: RequestContext, names: Iterable[str] | None) -> None:
+def check_subscription(context: RequestContext, topic_names: Iterable[str] | None) -> None:
     """Raise KafkaError if the client may not describe a topic that it subscribes to."""
-    if unauthorized_topics(context, Operation.DESCRIBE, names or ()):
+    if unauthorized_topics(context, Operation.DESCRIBE, topic_names or ()):
         # Kafka sends no message here.
         raise KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
-def topic_filter(context: RequestContext) -> Callable[[str], bool] | None:
+def describable_topic_filter(context: RequestContext) -> Callable[[str], bool] | None:
     """Return a predicate for topics that the client may describe; None allows all topics."""
     if context.authorizer is None:
         return None
@@ -70,7 +70,7 @@ def topic_filter(context: RequestContext) -> Callable[[str], bool] | None:
 _FEATURES = {"consumer": "group.version", "streams": "streams.version"}
 
 
-def check_protocol(context: RequestContext, name: str) -> None:
+def require_rebalance_protocol(context: RequestContext, name: str) -> None:
     """Raise KafkaError UNSUPPORTED_VERSION if the cluster does not have this rebalance protocol."""
     protocols = context.broker.config.value("group.coordinator.rebalance.protocols")
     assert isinstance(protocols, tuple)
@@ -99,7 +99,7 @@ def unknown_partitions(
     }
 
 
-def heartbeat_shape(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAnswer) -> Shape:
+def build_heartbeat_response(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAnswer) -> Shape:
     """Return the response to a heartbeat of the consumer protocol or of a share group."""
     assignment = answer.assignment
     return {
@@ -117,8 +117,8 @@ def heartbeat_shape(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAnswer) -> S
     }
 
 
-def respond_on_failure(
-    written: Deferred[None], answer: Deferred[T], failed: Callable[[ErrorCode], T]
+def respond_if_write_fails(
+    log_write: Deferred[None], answer: Deferred[T], build_error_answer: Callable[[ErrorCode], T]
 ) -> None:
     """Complete a pending `answer` with an error if the write to the log fails."""
 
@@ -127,9 +127,9 @@ def respond_on_failure(
             done.result()
         except KafkaError as error:
             if not answer.done:
-                answer.set(failed(error.code))
+                answer.set(build_error_answer(error.code))
 
-    written.on_done(on_written)
+    log_write.on_done(on_written)
 
 
 # --- consumer groups and share groups -----------------------------------------------------
@@ -166,7 +166,7 @@ def describe_groups(
                 "client_id": member.client_id,
                 "client_host": member.client_host,
                 "subscribed_topic_names": member.topic_names,
-                "assignment": assigned_topics(_owned_partitions(member), image),
+                "assignment": build_assignment_fields(_owned_partitions(member), image),
                 **member_fields(group, member, image),
             }
             for member in group.members.values()
@@ -218,7 +218,7 @@ def _owned_partitions(member: ConsumerMember | ShareMember) -> Partitions:
     }
 
 
-def describe_error_response(
+def group_describe_error_response(
     request: _DescribeRequest, error: KafkaError, version: int
 ) -> Shape:
     """Return a response of `describe_groups` in which each group has this error."""
@@ -238,7 +238,7 @@ def _group_error(group_id: str, error: KafkaError) -> Shape:
     }
 
 
-def assigned_topics(partitions: Partitions, image: MetadataImage) -> Shape:
+def build_assignment_fields(partitions: Partitions, image: MetadataImage) -> Shape:
     """Return partitions with the names of their topics, without deleted topics."""
     return {
         "topic_partitions": [

@@ -39,7 +39,7 @@ from minikafka.broker.apis.registry import CloseConnection, api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import (
     TransactionUnverified,
-    Unverified,
+    UnverifiedTransaction,
 )
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Delayed, wait_for
@@ -122,9 +122,9 @@ class _DelayedProduce(Delayed):
 
     __slots__ = ("_awaited", "answer", "response")
 
-    def __init__(self, awaited: list[_PendingAck], response: ProduceResponse) -> None:
+    def __init__(self, pending_acks: list[_PendingAck], response: ProduceResponse) -> None:
         super().__init__()
-        self._awaited = awaited
+        self._awaited = pending_acks
         self.response = response
         self.answer: Deferred[ProduceResponse] = Deferred()
 
@@ -227,15 +227,15 @@ def _reject_request(request: ProduceRequest, error: KafkaError) -> ProduceRespon
 async def _verify_and_produce(
     request: ProduceRequest,
     context: RequestContext,
-    to_verify: Sequence[Unverified],
-    earlier: Deferred[None] | None,
+    to_verify: Sequence[UnverifiedTransaction],
+    previous_turn: Deferred[None] | None,
     own_turn: Deferred[None],
 ) -> ProduceResponse | None:
     """Append the batches that the coordinator has verified, after the producer's earlier requests."""
     transactional_id = request.transactional_id
     assert transactional_id is not None
     try:
-        refusals = await verify_transactions(request, context, to_verify, earlier)
+        refusals = await verify_transactions(request, context, to_verify, previous_turn)
         answer = _produce(request, context, refusals)
     finally:
         context.broker.verifier.leave_queue(transactional_id, own_turn)
@@ -290,10 +290,10 @@ def _append(
     partition_data: ProducePartition,
     context: RequestContext,
     result: ProducePartitionResult,
-    awaited: list[_PendingAck],
+    pending_acks: list[_PendingAck],
     refusals: Refusals,
 ) -> None:
-    """Append one partition's batch and fill in its result; with acks=-1, add it to `awaited`."""
+    """Append one partition's batch and fill in its result; with acks=-1, add it to `pending_acks`."""
     broker = context.broker
     if name is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
@@ -334,7 +334,7 @@ def _append(
     if not info.duplicate:
         broker.replicas.on_appended(partition, request.acks)
     if request.acks == -1:
-        awaited.append(_PendingAck(partition, info.last_offset + 1, result))
+        pending_acks.append(_PendingAck(partition, info.last_offset + 1, result))
 
 
 def _leader_partition(

@@ -115,7 +115,7 @@ def _fetch(
     requested = targets if idle is None else idle.requested
     nothing_left = False
     if context.authorizer is not None:
-        nothing_left = _mark_unauthorized(request, context, targets, session)
+        nothing_left = _mark_unauthorized_partitions(request, context, targets, session)
     if not targets and session is not None and not full and session.abandoned:
         broker.fetch_sessions.remove(session.number)
         session = None
@@ -125,7 +125,7 @@ def _fetch(
         _record_follower_progress(request, context, targets, session)
     elif context.connection_id:
         partitions = requested if session is None else session.targets
-        broker.clients.note_fetch(context.connection_id, context.client_id, partitions)
+        broker.clients.record_fetch_time(context.connection_id, context.client_id, partitions)
     operation = FetchOperation(
         request,
         targets,
@@ -247,7 +247,7 @@ def _resolve_targets(
     return targets
 
 
-def _mark_unauthorized(
+def _mark_unauthorized_partitions(
     request: FetchRequest,
     context: RequestContext,
     requested: dict[TargetKey, FetchTarget],

@@ -95,7 +95,7 @@ def _error_response(request: ListOffsetsRequest, error: KafkaError, version: int
 
 
 @api(ApiKey.LIST_OFFSETS, on_error=_error_response)
-def list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
+def handle_list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
     """Return the offset of each partition at the requested timestamp."""
     answers: dict[str, dict[int, Shape]] = {}
     for topic in request.topics:
@@ -154,7 +154,7 @@ def _look_up_offset(
     end_offset = log.high_watermark if from_consumer else log.log_end_offset
     if from_consumer and isolation_level == READ_COMMITTED:
         end_offset = log.last_stable_offset
-    unsure = from_consumer and _watermark_lags(partition)
+    unsure = from_consumer and _high_watermark_may_be_stale(partition)
     if query.timestamp == _LATEST:
         if unsure:
             raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
@@ -187,7 +187,7 @@ def _find_replica(
     return led
 
 
-def _watermark_lags(partition: Partition) -> bool:
+def _high_watermark_may_be_stale(partition: Partition) -> bool:
     """Return True if a new leader may have records that consumers read from the previous one."""
     leader = partition.leader
     start: Offset = NO_OFFSET if leader is None else leader.leader_epoch_start_offset

@@ -36,11 +36,11 @@ from minikafka.broker.apis.permissions import (
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.topic_shapes import (
-    absent_topic_code,
     advertised_controller,
-    partition_shape,
-    topic_shape,
-    unauthorized_topic_shape,
+    build_partition_metadata,
+    build_topic_metadata,
+    missing_topic_error_code,
+    unauthorized_topic_metadata,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -66,7 +66,7 @@ def _error_response(request: MetadataRequest, error: KafkaError, version: int) -
         "cluster_id": None,
         "controller_id": -1,
         "topics": [
-            topic_shape(
+            build_topic_metadata(
                 requested_topics.name or "",
                 optional(requested_topics, "topic_id", None),
                 error.code,
@@ -78,7 +78,7 @@ def _error_response(request: MetadataRequest, error: KafkaError, version: int) -
 
 
 @api(ApiKey.METADATA, on_error=_error_response)
-def metadata(request: MetadataRequest, context: RequestContext) -> Any:
+def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
     """Return the brokers and topics in this broker's applied metadata.
 
     All clients get the same bytes of a large response until the metadata changes, because it
@@ -191,9 +191,12 @@ def _describe_topics(
         no_id = ErrorCode.UNKNOWN_TOPIC_ID
         refused = unauthorized_topics(context, Operation.DESCRIBE, names)
         return [
-            *(topic_shape(None, topic_id, no_id) for topic_id in unknown),
+            *(build_topic_metadata(None, topic_id, no_id) for topic_id in unknown),
             *(describe_topic(name) for name in sorted(names) if name not in refused),
-            *(unauthorized_topic_shape(None, image.topics[name].topic_id) for name in refused),
+            *(
+                unauthorized_topic_metadata(None, image.topics[name].topic_id)
+                for name in refused
+            ),
         ]
     refused = unauthorized_topics(context, Operation.DESCRIBE, names)
     visible = sorted(name for name in names if name not in refused)
@@ -202,7 +205,7 @@ def _describe_topics(
         *_handle_missing_topics(
             [name for name in visible if name not in image.topics], request, context
         ),
-        *(unauthorized_topic_shape(name) for name in refused),
+        *(unauthorized_topic_metadata(name) for name in refused),
     ]
 
 
@@ -229,12 +232,12 @@ def _describe_existing_topic(
     operations: int,
 ) -> Shape:
     unlisted = ErrorCode.LEADER_NOT_AVAILABLE if version < 6 else ErrorCode.LISTENER_NOT_FOUND
-    return topic_shape(
+    return build_topic_metadata(
         topic.name,
         topic.topic_id,
         ErrorCode.NONE,
         (
-            partition_shape(
+            build_partition_metadata(
                 index,
                 partition,
                 image,
@@ -259,7 +262,7 @@ def _handle_missing_topics(
     refused: Collection[str] = ()
     if creates and not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         refused = unauthorized_topics(context, Operation.CREATE, names)
-    codes = {name: absent_topic_code(name) for name in names if name not in refused}
+    codes = {name: missing_topic_error_code(name) for name in names if name not in refused}
     creatable = [
         name for name, code in codes.items() if code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     ]
@@ -270,12 +273,15 @@ def _handle_missing_topics(
             codes |= dict.fromkeys(creatable, ErrorCode.LEADER_NOT_AVAILABLE)
     return [
         *(
-            topic_shape(
+            build_topic_metadata(
                 name, None, code, (), _topic_authorized_operations(request, name, context)
             )
             for name, code in codes.items()
         ),
-        *(topic_shape(name, None, ErrorCode.TOPIC_AUTHORIZATION_FAILED) for name in refused),
+        *(
+            build_topic_metadata(name, None, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+            for name in refused
+        ),
     ]
 
 

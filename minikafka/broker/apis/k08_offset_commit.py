@@ -41,7 +41,7 @@ _EPOCHS_FROM = 9
 
 
 @api(ApiKey.OFFSET_COMMIT, on_error=commit_error_response)
-def offset_commit(
+def handle_offset_commit(
     request: OffsetCommitRequest, context: RequestContext
 ) -> Shape | Deferred[Shape]:
     """Commit a group's offsets."""

@@ -76,7 +76,7 @@ def _error_response(request: OffsetFetchRequest, error: KafkaError, version: int
 
 
 @api(ApiKey.OFFSET_FETCH, on_error=_error_response)
-async def offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
+async def handle_offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
     """Return the committed offsets of groups."""
     stable = optional(request, "require_stable", False)
     if context.api_version >= 8:
@@ -107,7 +107,7 @@ def _partition_errors(topics: Sequence[_RequestedTopic], code: ErrorCode) -> lis
 async def _fetch_group_offsets(
     group_id: str,
     topics: Sequence[_RequestedTopic] | None,
-    stable: bool,
+    require_stable: bool,
     context: RequestContext,
     member: tuple[str | None, int] = (None, _NO_EPOCH),
 ) -> tuple[ErrorCode, list[Shape]]:
@@ -116,14 +116,14 @@ async def _fetch_group_offsets(
 
     def read_offsets(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
         groups.check_fetch(group_id, *member)
-        if stable:
+        if require_stable:
             unstable.update(dict.fromkeys(groups.unstable_partitions(group_id)))
         return dict(groups.committed_offsets_of(group_id))
 
     try:
         context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.runner_for(group_id)
-        if stable:
+        if require_stable:
             offsets = await wait_for(coordinator.read_stable(read_offsets))
         else:
             offsets = coordinator.read(read_offsets)
@@ -160,15 +160,15 @@ class _GroupOffsets:
 
         Deleted topics have no id, so a response by id leaves them out.
         """
-        numbers: dict[str, list[int]] = {}
+        partition_indexes: dict[str, list[int]] = {}
         for name, number in self._offsets:
-            numbers.setdefault(name, []).append(number)
+            partition_indexes.setdefault(name, []).append(number)
         topics = self._image.topics
         return [
             self._topic_result(
                 name, topics[name].topic_id if name in topics else ZERO_ID, indexes
             )
-            for name, indexes in numbers.items()
+            for name, indexes in partition_indexes.items()
             if (name in topics or not self._by_id) and self._may_describe(name)
         ]
 
@@ -178,16 +178,18 @@ class _GroupOffsets:
         refused: list[Shape] = []
         for topic in topics:
             by_id = self._by_id
-            numbers = topic.partition_indexes
+            partition_indexes = topic.partition_indexes
             topic_id = optional(topic, "topic_id", None)
             name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
-                shapes.append(self._topic_result(name, topic_id if by_id else ZERO_ID, numbers))
+                shapes.append(
+                    self._topic_result(name, topic_id if by_id else ZERO_ID, partition_indexes)
+                )
                 continue
             code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             if name is None:
                 code = ErrorCode.UNKNOWN_TOPIC_ID
-            partitions = [_partition_result(index, None, code) for index in numbers]
+            partitions = [_partition_result(index, None, code) for index in partition_indexes]
             label = {"topic_id": topic_id} if by_id else {"name": name}
             refused.append({**label, "partitions": partitions})
         return shapes + refused
@@ -195,9 +197,12 @@ class _GroupOffsets:
     def _may_describe(self, name: str) -> bool:
         return self._context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
 
-    def _topic_result(self, name: str, topic_id: TopicId, numbers: Iterable[int]) -> Shape:
+    def _topic_result(
+        self, name: str, topic_id: TopicId, partition_indexes: Iterable[int]
+    ) -> Shape:
         partitions = [
-            self._offset_result(TopicPartition(name, number), topic_id) for number in numbers
+            self._offset_result(TopicPartition(name, number), topic_id)
+            for number in partition_indexes
         ]
         if self._by_id:
             return {"topic_id": topic_id, "partitions": partitions}

@@ -65,7 +65,9 @@ def _error_response(request: FindCoordinatorRequest, error: KafkaError, version:
 
 
 @api(ApiKey.FIND_COORDINATOR, on_error=_error_response)
-async def find_coordinator(request: FindCoordinatorRequest, context: RequestContext) -> Shape:
+async def handle_find_coordinator(
+    request: FindCoordinatorRequest, context: RequestContext
+) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
     key_type = optional(request, "key_type", _GROUP)

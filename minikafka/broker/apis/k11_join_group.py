@@ -23,9 +23,9 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_group_id,
+    describable_topic_filter,
     format_client_host,
-    respond_on_failure,
-    topic_filter,
+    respond_if_write_fails,
     track_member_connection,
 )
 from minikafka.broker.apis.registry import api
@@ -70,7 +70,7 @@ def _error_response(request: JoinGroupRequest, error: KafkaError, version: int) 
 
 
 @api(ApiKey.JOIN_GROUP, on_error=_error_response)
-def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[Shape]:
+def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Add a consumer to a group."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
@@ -95,14 +95,14 @@ def join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[S
         ),
         requires_known_member_id=version >= 4,
         supports_skip_assignment=version >= 9,
-        may_describe=topic_filter(context),
+        may_describe=describable_topic_filter(context),
     )
     track_member_connection(context, request.group_id, request.member_id)
     answer: Deferred[JoinAnswer] = Deferred()
     written = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.join_group(command, answer, now)
     )
-    respond_on_failure(written, answer, lambda code: JoinAnswer(code, UNKNOWN_MEMBER))
+    respond_if_write_fails(written, answer, lambda code: JoinAnswer(code, UNKNOWN_MEMBER))
 
     def on_joined(joined: JoinAnswer) -> Shape:
         track_member_connection(context, request.group_id, joined.member_id)

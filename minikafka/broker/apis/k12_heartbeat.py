@@ -33,7 +33,7 @@ def _error_response(request: HeartbeatRequest, error: KafkaError, version: int) 
 
 
 @api(ApiKey.HEARTBEAT, on_error=_error_response)
-def heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Shape]:
+def handle_heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Shape]:
     """Extend a member's session."""
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)

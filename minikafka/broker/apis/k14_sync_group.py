@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import check_group_id, respond_on_failure
+from minikafka.broker.apis.group_requests import check_group_id, respond_if_write_fails
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -42,7 +42,7 @@ def _error_response(request: SyncGroupRequest, error: KafkaError, version: int) 
 
 
 @api(ApiKey.SYNC_GROUP, on_error=_error_response)
-def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
+def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Return a member's assignment."""
     protocol_type = optional(request, "protocol_type", None)
     protocol_name = optional(request, "protocol_name", None)
@@ -65,5 +65,5 @@ def sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[S
     written = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
     )
-    respond_on_failure(written, answer, SyncAnswer)
+    respond_if_write_fails(written, answer, SyncAnswer)
     return map_deferred(answer, _build_response)

@@ -43,25 +43,27 @@ def _error_response(request: DescribeGroupsRequest, error: KafkaError, version: 
 
 
 @api(ApiKey.DESCRIBE_GROUPS, on_error=_error_response)
-def describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
+def handle_describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
     """Describe groups and their members."""
     is_requested = optional(request, "include_authorized_operations", False)
     return {
         "groups": [
-            _describe_group(group_id, context, is_requested=is_requested)
+            _describe_group(group_id, context, include_operations=is_requested)
             for group_id in request.groups
         ]
     }
 
 
-def _describe_group(group_id: str, context: RequestContext, *, is_requested: bool) -> Shape:
+def _describe_group(
+    group_id: str, context: RequestContext, *, include_operations: bool
+) -> Shape:
     """Describe a group.
 
     Args:
-        is_requested: True if the client requested its authorized operations.
+        include_operations: True if the client requested its authorized operations.
     """
     operations = authorized_operations_field(
-        context, ResourceType.GROUP, group_id, is_requested=is_requested
+        context, ResourceType.GROUP, group_id, is_requested=include_operations
     )
     try:
         check_permission(context, Operation.DESCRIBE, ResourceType.GROUP, group_id)

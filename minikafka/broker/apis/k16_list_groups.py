@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import ListedGroup
@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListGroupsRequest
 
 
-@api(ApiKey.LIST_GROUPS, on_error=error_only)
-def list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.LIST_GROUPS, on_error=error_code_response)
+def handle_list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
     """Return the groups that this broker coordinates and the client may describe."""
     states = [state.strip().lower() for state in optional(request, "states_filter", ())]
     types = [group_type.strip().lower() for group_type in optional(request, "types_filter", ())]

@@ -20,7 +20,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,8 +32,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import SaslHandshakeRequest
 
 
-@api(ApiKey.SASL_HANDSHAKE, on_error=error_only)
-async def sasl_handshake(request: SaslHandshakeRequest, context: RequestContext) -> Shape:
+@api(ApiKey.SASL_HANDSHAKE, on_error=error_code_response)
+async def handle_sasl_handshake(
+    request: SaslHandshakeRequest, context: RequestContext
+) -> Shape:
     """Begin to authenticate a client."""
     session = context.session
     if not isinstance(session, SaslSession) or session.is_complete:

@@ -6,7 +6,7 @@ Behaviour
     From version 3 on, a malformed client software name or version is INVALID_REQUEST with an
     empty list.
     A request in an unknown version gets a response in version 0: UNSUPPORTED_VERSION and the
-    versions of this API, so that the client can retry (`unsupported_version`, which the
+    versions of this API, so that the client can retry (`unsupported_version_response`, which the
     dispatcher calls).
 
 Versions
@@ -27,7 +27,7 @@ import re
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
@@ -43,8 +43,8 @@ if TYPE_CHECKING:
 _SOFTWARE = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?")
 
 
-@api(ApiKey.API_VERSIONS, on_error=error_only)
-def api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
+@api(ApiKey.API_VERSIONS, on_error=error_code_response)
+def handle_api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
     """Return the advertised versions of all APIs."""
     if context.api_version >= 3 and not (
         _SOFTWARE.fullmatch(request.client_software_name)
@@ -113,7 +113,7 @@ def _cached_response(
     return build_response(ApiKey.API_VERSIONS, version, shape)
 
 
-def unsupported_version(release: Release) -> Shape:
+def unsupported_version_response(release: Release) -> Shape:
     """Return the version 0 response to an ApiVersions request in an unknown version."""
     served = release.served[ApiKey.API_VERSIONS]
     return {

@@ -67,7 +67,7 @@ def _unauthorized_topics(
 
 
 @api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_response)
-async def create_topics(request: CreateTopicsRequest, context: RequestContext) -> Shape:
+async def handle_create_topics(request: CreateTopicsRequest, context: RequestContext) -> Shape:
     """Create topics; return a result for each."""
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
@@ -76,7 +76,7 @@ async def create_topics(request: CreateTopicsRequest, context: RequestContext) -
         tuple(_parse_topic(topic) for topic in request.topics if topic.name not in refused),
         validate_only=optional(request, "validate_only", False),
     )
-    quota = PartitionQuota(context, strict_from=6)
+    quota = PartitionQuota(context, strict_from_version=6)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.create_topics(command, quota.charge)
     )
@@ -86,7 +86,7 @@ async def create_topics(request: CreateTopicsRequest, context: RequestContext) -
     return {
         "throttle_time": quota.throttle_ms,
         "topics": [
-            *(_topic_result(result, hidden=result.name in hidden) for result in results),
+            *(_topic_result(result, hide_configs=result.name in hidden) for result in results),
             *(
                 _topic_result(NewTopicResult(name, code, "Authorization failed."))
                 for name in refused
@@ -108,13 +108,13 @@ def _parse_topic(topic: CreateTopicsRequest.CreatableTopic) -> NewTopic:
     )
 
 
-def _topic_result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
+def _topic_result(result: NewTopicResult, *, hide_configs: bool = False) -> Shape:
     """Return the result for one topic.
 
     Args:
-        hidden: True if the client may not see the configs.
+        hide_configs: True if the client may not see the configs.
     """
-    if hidden:
+    if hide_configs:
         return {
             "name": result.name,
             "topic_id": result.topic_id,
@@ -127,11 +127,11 @@ def _topic_result(result: NewTopicResult, *, hidden: bool = False) -> Shape:
         "error_message": result.message,
         "num_partitions": result.num_partitions,
         "replication_factor": result.replication_factor,
-        "configs": [_config_shape(config) for config in result.configs],
+        "configs": [_config_entry_fields(config) for config in result.configs],
     }
 
 
-def _config_shape(entry: ConfigEntry) -> Shape:
+def _config_entry_fields(entry: ConfigEntry) -> Shape:
     return {
         "name": entry.name,
         "value": entry.value,

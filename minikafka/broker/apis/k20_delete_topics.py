@@ -63,7 +63,7 @@ def _authorization_error(topic: TopicRef, context: RequestContext) -> DeletedTop
 
 
 @api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_response)
-async def delete_topics(request: DeleteTopicsRequest, context: RequestContext) -> Shape:
+async def handle_delete_topics(request: DeleteTopicsRequest, context: RequestContext) -> Shape:
     """Delete topics; return a result for each."""
     if not context.broker.config.delete_topic_enable:
         old = context.api_version < 3
@@ -80,7 +80,7 @@ async def delete_topics(request: DeleteTopicsRequest, context: RequestContext) -
         refusals = ((topic, _authorization_error(topic, context)) for topic in once)
         refused = {topic: error for topic, error in refusals if error is not None}
     command = DeleteTopics(tuple(topic for topic in topics if topic not in refused))
-    quota = PartitionQuota(context, strict_from=5)
+    quota = PartitionQuota(context, strict_from_version=5)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.delete_topics(command, quota.charge)
     )

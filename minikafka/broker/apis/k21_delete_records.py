@@ -44,7 +44,9 @@ def _error_response(request: DeleteRecordsRequest, error: KafkaError, version: i
 
 
 @api(ApiKey.DELETE_RECORDS, on_error=_error_response)
-async def delete_records(request: DeleteRecordsRequest, context: RequestContext) -> Shape:
+async def handle_delete_records(
+    request: DeleteRecordsRequest, context: RequestContext
+) -> Shape:
     """Delete the records below an offset; return the low watermark of each partition.
 
     All partitions start before the first one is awaited. Safe to cancel: the deletion continues

@@ -45,12 +45,14 @@ def _check_permission(transactional_id: str | None, context: RequestContext) -> 
     """Check that the client may write. Without a transactional id, one topic is enough (KIP-679)."""
     if transactional_id is not None:
         context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, transactional_id)
-    elif not context.may_any(Operation.WRITE, ResourceType.TOPIC):
+    elif not context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC):
         context.require(Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, CLUSTER_NAME)
 
 
 @api(ApiKey.INIT_PRODUCER_ID, on_error=_error_response)
-async def init_producer_id(request: InitProducerIdRequest, context: RequestContext) -> Shape:
+async def handle_init_producer_id(
+    request: InitProducerIdRequest, context: RequestContext
+) -> Shape:
     """Return a producer id and epoch."""
     _check_permission(request.transactional_id, context)
     known_id = optional(request, "producer_id", NO_PRODUCER_ID)

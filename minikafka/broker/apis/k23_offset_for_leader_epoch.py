@@ -50,7 +50,7 @@ def _error_response(
 
 
 @api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_response)
-def offset_for_leader_epoch(
+def handle_offset_for_leader_epoch(
     request: OffsetForLeaderEpochRequest, context: RequestContext
 ) -> Shape:
     """Return the end offset of each requested leader epoch."""

@@ -75,7 +75,7 @@ def _error_response(
 
 
 @api(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_response)
-async def add_partitions_to_txn(
+async def handle_add_partitions_to_txn(
     request: AddPartitionsToTxnRequest, context: RequestContext
 ) -> Shape:
     """Add partitions to transactions, or verify that they are part of them."""

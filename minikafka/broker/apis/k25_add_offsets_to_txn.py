@@ -33,7 +33,9 @@ def _error_response(request: AddOffsetsToTxnRequest, error: KafkaError, version:
 
 
 @api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_response)
-async def add_offsets_to_txn(request: AddOffsetsToTxnRequest, context: RequestContext) -> Shape:
+async def handle_add_offsets_to_txn(
+    request: AddOffsetsToTxnRequest, context: RequestContext
+) -> Shape:
     """Add a group's offsets to a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)

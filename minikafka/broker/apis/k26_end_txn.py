@@ -38,7 +38,7 @@ def _error_response(request: EndTxnRequest, error: KafkaError, version: int) -> 
 
 
 @api(ApiKey.END_TXN, on_error=_error_response)
-async def end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
+async def handle_end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
     """Commit or abort a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     command = EndTransaction(

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
@@ -65,9 +65,11 @@ def _error_response(request: WriteTxnMarkersRequest, error: KafkaError, version:
 
 
 @api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_response)
-async def write_txn_markers(request: WriteTxnMarkersRequest, context: RequestContext) -> Shape:
+async def handle_write_txn_markers(
+    request: WriteTxnMarkersRequest, context: RequestContext
+) -> Shape:
     """Write the markers of ended transactions."""
-    require_cluster(context, Operation.ALTER, Operation.CLUSTER_ACTION)
+    require_cluster_permission(context, Operation.ALTER, Operation.CLUSTER_ACTION)
     writes = [
         (
             marker,

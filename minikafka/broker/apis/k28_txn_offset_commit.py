@@ -45,7 +45,9 @@ _TOO_LARGE = (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE)
 
 
 @api(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_error_response)
-async def txn_offset_commit(request: TxnOffsetCommitRequest, context: RequestContext) -> Shape:
+async def handle_txn_offset_commit(
+    request: TxnOffsetCommitRequest, context: RequestContext
+) -> Shape:
     """Commit a group's offsets in a transaction."""
     context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)

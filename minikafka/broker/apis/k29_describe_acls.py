@@ -18,8 +18,8 @@ from itertools import groupby
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
-from minikafka.broker.apis.registry import CloseConnection, api, error_and_message
+from minikafka.broker.apis.permissions import require_cluster_permission
+from minikafka.broker.apis.registry import CloseConnection, api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import describe_acls
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeAclsRequest
 
 
-@api(ApiKey.DESCRIBE_ACLS, on_error=error_and_message)
+@api(ApiKey.DESCRIBE_ACLS, on_error=error_message_response)
 def handle_describe_acls(request: DescribeAclsRequest, context: RequestContext) -> Shape:
     """Return the matching ACLs by resource."""
     acl_filter = AclFilter(
@@ -51,7 +51,7 @@ def handle_describe_acls(request: DescribeAclsRequest, context: RequestContext) 
         acl_filter.permission,
     ):
         raise CloseConnection(f"DescribeAclsRequest contains UNKNOWN elements: {acl_filter}")
-    require_cluster(context, Operation.DESCRIBE)
+    require_cluster_permission(context, Operation.DESCRIBE)
     if context.broker.authorizer is None:
         raise KafkaError(
             ErrorCode.SECURITY_DISABLED, "No Authorizer is configured on the broker"

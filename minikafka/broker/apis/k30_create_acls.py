@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -43,7 +43,7 @@ def _creation_result(error: KafkaError | None) -> Shape:
 @api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_response)
 async def handle_create_acls(request: CreateAclsRequest, context: RequestContext) -> Shape:
     """Create ACLs; return a result for each."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     if context.broker.authorizer is None:
         raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
     acls = tuple(

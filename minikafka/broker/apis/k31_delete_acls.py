@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -58,7 +58,7 @@ def _filter_result(deletion: AclDeletion) -> Shape:
 @api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_response)
 async def handle_delete_acls(request: DeleteAclsRequest, context: RequestContext) -> Shape:
     """Delete ACLs; return a result for each filter."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     if context.broker.authorizer is None:
         raise KafkaError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.")
     filters = tuple(

@@ -88,7 +88,7 @@ def _error_response(request: DescribeConfigsRequest, error: KafkaError, version:
 
 
 @api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_response)
-def describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
+def handle_describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
     if any(resource.resource_type not in _KINDS for resource in request.resources):
         raise default_error(ErrorCode.INVALID_REQUEST)
@@ -116,38 +116,40 @@ def _describe_resource(
         return _resource_result(resource, error.code, error.message, [])
     keys = resource.configuration_keys
     configs = [
-        _config_shape(entry, synonyms=synonyms)
+        _config_entry_fields(entry, synonyms=synonyms)
         for entry in entries
         if not keys or entry.name in keys
     ]
     return _resource_result(resource, ErrorCode.NONE, None, configs)
 
 
-def _config_entries(kind: int, name: str, image: MetadataImage) -> Iterable[ConfigEntry]:
-    if kind == TOPIC_RESOURCE:
+def _config_entries(
+    resource_type: int, name: str, image: MetadataImage
+) -> Iterable[ConfigEntry]:
+    if resource_type == TOPIC_RESOURCE:
         check_topic_name(name)
         if name not in image.topics:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
         return describe_topic(image, name)
-    if kind == BROKER_RESOURCE:
+    if resource_type == BROKER_RESOURCE:
         if not name:
             return describe_all_brokers(image)
-        _check_own_id(name, image.static_config.node_id, " or empty string,")
+        _require_own_broker_id(name, image.static_config.node_id, " or empty string,")
         return describe_broker(image)
     if not name:
-        raise KafkaError(ErrorCode.INVALID_REQUEST, _EMPTY_NAME[kind])
-    if kind == GROUP_RESOURCE:
+        raise KafkaError(ErrorCode.INVALID_REQUEST, _EMPTY_NAME[resource_type])
+    if resource_type == GROUP_RESOURCE:
         return describe_group(image, name)
-    if kind == CLIENT_METRICS_RESOURCE:
+    if resource_type == CLIENT_METRICS_RESOURCE:
         return describe_client_metrics(image, name)
-    _check_own_id(name, image.static_config.node_id, "")
+    _require_own_broker_id(name, image.static_config.node_id, "")
     return [
         ConfigEntry(logger, level, False, LOGGER_SOURCE, False, (), ConfigType.UNKNOWN, "")
         for logger, level in levels().items()
     ]
 
 
-def _check_own_id(name: str, own_id: int, alternative: str) -> None:
+def _require_own_broker_id(name: str, own_id: int, alternative: str) -> None:
     try:
         broker_id = int(name)
     except ValueError:
@@ -161,7 +163,7 @@ def _check_own_id(name: str, own_id: int, alternative: str) -> None:
         )
 
 
-def _config_shape(entry: ConfigEntry, *, synonyms: bool) -> Shape:
+def _config_entry_fields(entry: ConfigEntry, *, synonyms: bool) -> Shape:
     return {
         "name": entry.name,
         "value": entry.value,

@@ -27,6 +27,6 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.ALTER_CONFIGS, on_error=configs_error_response)
-async def alter_configs(request: AlterConfigsRequest, context: RequestContext) -> Shape:
+async def handle_alter_configs(request: AlterConfigsRequest, context: RequestContext) -> Shape:
     """Replace the configs of each resource; return a result for each."""
     return await change_configs(request, context, ApiKey.ALTER_CONFIGS)

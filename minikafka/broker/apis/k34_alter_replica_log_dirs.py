@@ -40,7 +40,7 @@ def _error_response(
 
 
 @api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_response)
-def alter_replica_log_dirs(
+def handle_alter_replica_log_dirs(
     request: AlterReplicaLogDirsRequest, context: RequestContext
 ) -> Shape:
     """Return a result for each replica; none moves."""

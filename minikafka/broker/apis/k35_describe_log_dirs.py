@@ -44,7 +44,7 @@ def _error_response(request: DescribeLogDirsRequest, error: KafkaError, version:
 
 
 @api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_response)
-def describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) -> Shape:
+def handle_describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) -> Shape:
     """Return the replicas that this broker stores."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker

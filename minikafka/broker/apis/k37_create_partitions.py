@@ -42,7 +42,9 @@ def _error_response(request: CreatePartitionsRequest, error: KafkaError, version
 
 
 @api(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_response)
-async def create_partitions(request: CreatePartitionsRequest, context: RequestContext) -> Shape:
+async def handle_create_partitions(
+    request: CreatePartitionsRequest, context: RequestContext
+) -> Shape:
     """Add partitions to topics; return a result for each topic."""
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
@@ -54,7 +56,7 @@ async def create_partitions(request: CreatePartitionsRequest, context: RequestCo
         tuple(_parse_topic(topic) for topic in request.topics if topic.name not in refused),
         validate_only=request.validate_only,
     )
-    quota = PartitionQuota(context, strict_from=3)
+    quota = PartitionQuota(context, strict_from_version=3)
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.create_partitions(command, quota.charge)
     )

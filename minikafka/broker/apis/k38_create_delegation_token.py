@@ -18,10 +18,10 @@ from typing import TYPE_CHECKING, Any
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.token_requests import (
     check_token_request,
-    error_time,
+    error_response_timestamp,
     forward_token_request,
     owner_and_requester_fields,
-    token_shape,
+    token_fields,
 )
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
@@ -50,7 +50,7 @@ def _error_response(
 def _error_response_for_user(
     request: CreateDelegationTokenRequest, error: KafkaError, requester: Principal
 ) -> Shape:
-    time_ms = error_time(error)
+    time_ms = error_response_timestamp(error)
     times = dict.fromkeys(("issue_timestamp", "expiry_timestamp", "max_timestamp"), time_ms)
     people = owner_and_requester_fields(_token_owner(request, requester), requester)
     return {"error_code": error.code, **people, **times}
@@ -62,7 +62,7 @@ def _token_owner(request: CreateDelegationTokenRequest, requester: Principal) ->
 
 
 @api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_response)
-async def create_delegation_token(
+async def handle_create_delegation_token(
     request: CreateDelegationTokenRequest, context: RequestContext
 ) -> Any:
     """Create a token for the client, or for another user."""
@@ -75,7 +75,7 @@ async def create_delegation_token(
     except KafkaError as error:
         return _error_response_for_user(request, error, requester)
     people = owner_and_requester_fields(_token_owner(request, requester), requester)
-    return {"error_code": ErrorCode.NONE, **people, **token_shape(token_id, token, context)}
+    return {"error_code": ErrorCode.NONE, **people, **token_fields(token_id, token, context)}
 
 
 def _validate_request(

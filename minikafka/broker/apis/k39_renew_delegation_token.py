@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_error_response)
-async def renew_delegation_token(
+async def handle_renew_delegation_token(
     request: RenewDelegationTokenRequest, context: RequestContext
 ) -> Any:
     """Renew the token with this HMAC."""

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.EXPIRE_DELEGATION_TOKEN, on_error=expiry_error_response)
-async def expire_delegation_token(
+async def handle_expire_delegation_token(
     request: ExpireDelegationTokenRequest, context: RequestContext
 ) -> Any:
     """Change when the token with this HMAC expires, or delete it."""

@@ -14,12 +14,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.token_requests import (
     check_token_request,
     owner_and_requester_fields,
-    principal_shape,
-    token_shape,
+    principal_fields,
+    token_fields,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -38,8 +38,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeDelegationTokenRequest
 
 
-@api(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_only)
-def describe_delegation_token(
+@api(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_code_response)
+def handle_describe_delegation_token(
     request: DescribeDelegationTokenRequest, context: RequestContext
 ) -> Shape:
     """Return the tokens that the client may see."""
@@ -65,6 +65,6 @@ def describe_delegation_token(
 def _describe_token(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
     return {
         **owner_and_requester_fields(principal_of(token.owner), principal_of(token.requester)),
-        **token_shape(token_id, token, context),
-        "renewers": [principal_shape(principal_of(renewer)) for renewer in token.renewers],
+        **token_fields(token_id, token, context),
+        "renewers": [principal_fields(principal_of(renewer)) for renewer in token.renewers],
     }

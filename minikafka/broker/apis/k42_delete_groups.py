@@ -35,7 +35,7 @@ def _error_response(request: DeleteGroupsRequest, error: KafkaError, version: in
 
 
 @api(ApiKey.DELETE_GROUPS, on_error=_error_response)
-async def delete_groups(request: DeleteGroupsRequest, context: RequestContext) -> Shape:
+async def handle_delete_groups(request: DeleteGroupsRequest, context: RequestContext) -> Shape:
     """Delete groups and their offsets."""
     results = [
         {"group_id": group_id, "error_code": await _delete_group(group_id, context)}

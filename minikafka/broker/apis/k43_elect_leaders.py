@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -45,9 +45,9 @@ def _error_response(request: ElectLeadersRequest, error: KafkaError, version: in
 
 
 @api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_response)
-async def elect_leaders(request: ElectLeadersRequest, context: RequestContext) -> Shape:
+async def handle_elect_leaders(request: ElectLeadersRequest, context: RequestContext) -> Shape:
     """Elect leaders; return a result for each partition."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
     topics = request.topic_partitions

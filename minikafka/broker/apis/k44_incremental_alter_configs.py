@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.INCREMENTAL_ALTER_CONFIGS, on_error=configs_error_response)
-async def incremental_alter_configs(
+async def handle_incremental_alter_configs(
     request: IncrementalAlterConfigsRequest, context: RequestContext
 ) -> Shape:
     """Change configs; return a result for each resource."""

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -47,11 +47,11 @@ def _error_response(
 
 
 @api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
-async def alter_partition_reassignments(
+async def handle_alter_partition_reassignments(
     request: AlterPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
     """Start or cancel reassignments."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     if not request.topics:
         # Kafka responds before any other check, with the default values.
         return {**_build_response(request, []), "error_message": "", _MAY_CHANGE: True}

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.decisions import Decision
@@ -41,11 +41,11 @@ def _error_response(
 
 
 @api(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
-async def list_partition_reassignments(
+async def handle_list_partition_reassignments(
     request: ListPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
     """Return the ongoing reassignments."""
-    require_cluster(context, Operation.DESCRIBE)
+    require_cluster_permission(context, Operation.DESCRIBE)
     wanted = None
     if request.topics is not None:
         wanted = [

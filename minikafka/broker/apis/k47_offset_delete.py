@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode
@@ -27,8 +27,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import OffsetDeleteRequest
 
 
-@api(ApiKey.OFFSET_DELETE, on_error=error_only)
-def offset_delete(request: OffsetDeleteRequest, context: RequestContext) -> Deferred[Shape]:
+@api(ApiKey.OFFSET_DELETE, on_error=error_code_response)
+def handle_offset_delete(
+    request: OffsetDeleteRequest, context: RequestContext
+) -> Deferred[Shape]:
     """Delete some of a group's offsets."""
     context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.scram_credentials import ScramUser, describe_scram_credentials
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 def _error_response(
     request: DescribeUserScramCredentialsRequest, error: KafkaError, version: int
 ) -> Shape:
-    fields = error_and_message(request, error, version)
+    fields = error_message_response(request, error, version)
     # As in Kafka there is a result for each user, without the name.
     return {**fields, "results": [{**fields, "user": ""} for _ in request.users or ()]}
 

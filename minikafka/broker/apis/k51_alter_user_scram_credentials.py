@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
+from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import KafkaError
@@ -45,7 +45,7 @@ async def handle_alter_scram_credentials(
     request: AlterUserScramCredentialsRequest, context: RequestContext
 ) -> Shape:
     """Change SCRAM credentials; return a result for each user."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     command = AlterScramCredentials(
         tuple(
             ScramDeletion(deletion.name, deletion.mechanism) for deletion in request.deletions

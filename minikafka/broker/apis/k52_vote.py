@@ -21,14 +21,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
+    build_quorum_response,
     check_cluster,
+    extract_metadata_partition,
     is_addressed_to_voter,
-    only_partition,
     parse_vote_request,
-    quorum_response,
 )
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
@@ -38,12 +38,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import VoteRequest
 
 
-@api(ApiKey.VOTE, on_error=error_only)
-def vote(request: VoteRequest, context: RequestContext) -> Shape:
+@api(ApiKey.VOTE, on_error=error_code_response)
+def handle_vote(request: VoteRequest, context: RequestContext) -> Shape:
     """Grant or reject a vote."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    partition: VoteRequest.PartitionData = only_partition(request)
+    partition: VoteRequest.PartitionData = extract_metadata_partition(request)
     candidacy = parse_vote_request(partition)
     error = ErrorCode.NONE
     if not _is_valid_candidate_log(partition, pre_vote=candidacy.pre_vote):
@@ -53,11 +53,11 @@ def vote(request: VoteRequest, context: RequestContext) -> Shape:
     elif not is_addressed_to_voter(request, partition, quorum.machine):
         error = ErrorCode.INVALID_VOTER_KEY
     if error is not ErrorCode.NONE:
-        return quorum_response(
+        return build_quorum_response(
             quorum.machine.epoch, quorum.machine.leader_id, error, vote_granted=False
         )
     answer = quorum.vote(candidacy)
-    return quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
+    return build_quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
 
 
 def _is_valid_candidate_log(partition: VoteRequest.PartitionData, *, pre_vote: bool) -> bool:

@@ -14,13 +14,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
+    build_quorum_response,
     check_cluster,
+    extract_metadata_partition,
     is_addressed_to_voter,
-    only_partition,
-    quorum_response,
 )
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
@@ -30,16 +30,18 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BeginQuorumEpochRequest
 
 
-@api(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_only)
-def begin_quorum_epoch(request: BeginQuorumEpochRequest, context: RequestContext) -> Shape:
+@api(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_code_response)
+def handle_begin_quorum_epoch(
+    request: BeginQuorumEpochRequest, context: RequestContext
+) -> Shape:
     """Follow the new leader."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    partition: BeginQuorumEpochRequest.PartitionData = only_partition(request)
+    partition: BeginQuorumEpochRequest.PartitionData = extract_metadata_partition(request)
     fenced = partition.leader_epoch < quorum.machine.epoch
     quorum.on_leader(partition.leader_id, partition.leader_epoch)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
     if not fenced and not is_addressed_to_voter(request, partition, quorum.machine):
         # Like Kafka, follow the leader in spite of this error.
         error = ErrorCode.INVALID_VOTER_KEY
-    return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)
+    return build_quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

@@ -13,12 +13,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
+    build_quorum_response,
     check_cluster,
-    only_partition,
-    quorum_response,
+    extract_metadata_partition,
 )
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape, optional
@@ -28,16 +28,16 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import EndQuorumEpochRequest
 
 
-@api(ApiKey.END_QUORUM_EPOCH, on_error=error_only)
-def end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestContext) -> Shape:
+@api(ApiKey.END_QUORUM_EPOCH, on_error=error_code_response)
+def handle_end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestContext) -> Shape:
     """Start an election soon."""
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
-    partition: EndQuorumEpochRequest.PartitionData = only_partition(request)
+    partition: EndQuorumEpochRequest.PartitionData = extract_metadata_partition(request)
     preferred = tuple(optional(partition, "preferred_successors", ())) or tuple(
         candidate.candidate_id for candidate in optional(partition, "preferred_candidates", ())
     )
     fenced = partition.leader_epoch < quorum.machine.epoch
     quorum.on_end_epoch(partition.leader_id, partition.leader_epoch, preferred)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
-    return quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)
+    return build_quorum_response(quorum.machine.epoch, quorum.machine.leader_id, error)

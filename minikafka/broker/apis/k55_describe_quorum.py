@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
@@ -36,8 +36,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeQuorumRequest
 
 
-@api(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_and_message)
-def describe_quorum(request: DescribeQuorumRequest, context: RequestContext) -> Shape:
+@api(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_message_response)
+def handle_describe_quorum(request: DescribeQuorumRequest, context: RequestContext) -> Shape:
     """Describe the metadata quorum."""
     context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     requested = [

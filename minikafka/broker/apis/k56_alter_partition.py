@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ZERO_ID, TopicId
@@ -35,8 +35,10 @@ _RECOVERING = 1
 _UNKNOWN_BROKER_EPOCH = -1
 
 
-@api(ApiKey.ALTER_PARTITION, controller=True, on_error=error_only)
-async def alter_partition(request: AlterPartitionRequest, context: RequestContext) -> Shape:
+@api(ApiKey.ALTER_PARTITION, controller=True, on_error=error_code_response)
+async def handle_alter_partition(
+    request: AlterPartitionRequest, context: RequestContext
+) -> Shape:
     """Change ISRs as a leader requests."""
     command = AlterPartition(
         request.broker_id,

@@ -18,8 +18,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.permissions import require_cluster_permission
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata import features
@@ -32,10 +32,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UpdateFeaturesRequest
 
 
-@api(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_and_message)
-async def update_features(request: UpdateFeaturesRequest, context: RequestContext) -> Shape:
+@api(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_message_response)
+async def handle_update_features(
+    request: UpdateFeaturesRequest, context: RequestContext
+) -> Shape:
     """Change the levels of features."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     updates = [
         FeatureUpdate(update.feature, update.max_version_level, _upgrade_type(update))
         for update in request.feature_updates

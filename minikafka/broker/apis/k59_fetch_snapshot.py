@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster
@@ -29,8 +29,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import FetchSnapshotRequest
 
 
-@api(ApiKey.FETCH_SNAPSHOT, on_error=error_only)
-def fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Shape:
+@api(ApiKey.FETCH_SNAPSHOT, on_error=error_code_response)
+def handle_fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Shape:
     """Return a part of a snapshot."""
     check_cluster(request, context.broker.cluster_id)
     topics = partition_results(

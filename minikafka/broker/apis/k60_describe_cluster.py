@@ -16,7 +16,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import cluster_operations
-from minikafka.broker.apis.registry import api, error_and_message, error_fields
+from minikafka.broker.apis.registry import api, error_fields, error_message_response
 from minikafka.broker.apis.topic_shapes import advertised_controller
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,8 +32,8 @@ _BROKERS = 1
 _CONTROLLERS = 2
 
 
-@api(ApiKey.DESCRIBE_CLUSTER, on_error=error_and_message)
-def describe_cluster(request: DescribeClusterRequest, context: RequestContext) -> Shape:
+@api(ApiKey.DESCRIBE_CLUSTER, on_error=error_message_response)
+def handle_describe_cluster(request: DescribeClusterRequest, context: RequestContext) -> Shape:
     """Return the brokers of the cluster."""
     _check_endpoint_type(optional(request, "endpoint_type", _BROKERS))
     image = context.broker.metadata.shown

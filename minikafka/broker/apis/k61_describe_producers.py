@@ -41,7 +41,9 @@ def _error_response(
 
 
 @api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_response)
-def describe_producers(request: DescribeProducersRequest, context: RequestContext) -> Shape:
+def handle_describe_producers(
+    request: DescribeProducersRequest, context: RequestContext
+) -> Shape:
     """Return the producers of each partition, from this replica's producer state."""
     topics = partition_results(
         request.topics,

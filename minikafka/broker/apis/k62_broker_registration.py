@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.lifecycle import BROKER_LISTENER
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BrokerRegistrationRequest
 
 
-@api(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_only)
-async def broker_registration(
+@api(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_code_response)
+async def handle_broker_registration(
     request: BrokerRegistrationRequest, context: RequestContext
 ) -> Shape:
     """Register a broker after its start."""

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.controller_commands import BrokerHeartbeat
@@ -31,8 +31,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BrokerHeartbeatRequest
 
 
-@api(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_only)
-async def broker_heartbeat(request: BrokerHeartbeatRequest, context: RequestContext) -> Shape:
+@api(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_code_response)
+async def handle_broker_heartbeat(
+    request: BrokerHeartbeatRequest, context: RequestContext
+) -> Shape:
     """Extend a broker's session, and return its state."""
     command = BrokerHeartbeat(
         request.broker_id,

@@ -48,7 +48,7 @@ def _error_response(
 
 
 @api(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_response)
-async def describe_transactions(
+async def handle_describe_transactions(
     request: DescribeTransactionsRequest, context: RequestContext
 ) -> Shape:
     """Describe transactional ids."""

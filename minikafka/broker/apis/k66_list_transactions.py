@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.re2 import RegexError, compile_regex
@@ -32,8 +32,10 @@ if TYPE_CHECKING:
 _STATES = {state.text: state for state in TransactionState}
 
 
-@api(ApiKey.LIST_TRANSACTIONS, on_error=error_only)
-def list_transactions(request: ListTransactionsRequest, context: RequestContext) -> Shape:
+@api(ApiKey.LIST_TRANSACTIONS, on_error=error_code_response)
+def handle_list_transactions(
+    request: ListTransactionsRequest, context: RequestContext
+) -> Shape:
     """Return the transactional ids that match the filters."""
     names = request.state_filters
     states = [_STATES[name] for name in names if name in _STATES] if names else None

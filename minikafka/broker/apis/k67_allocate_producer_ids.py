@@ -30,7 +30,7 @@ def _error_response(
 
 
 @api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_response)
-async def allocate_producer_ids(
+async def handle_allocate_producer_ids(
     request: AllocateProducerIdsRequest, context: RequestContext
 ) -> Shape:
     """Assign the next block of producer ids to a broker."""

@@ -20,15 +20,15 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
-    check_protocol,
+    build_heartbeat_response,
     check_subscription,
+    describable_topic_filter,
     format_client_host,
-    heartbeat_shape,
-    topic_filter,
+    require_rebalance_protocol,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.ids import ZERO_ID
@@ -42,12 +42,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ConsumerGroupHeartbeatRequest
 
 
-@api(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_and_message)
-def consumer_group_heartbeat(
+@api(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_message_response)
+def handle_consumer_group_heartbeat(
     request: ConsumerGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
     """Add a member to its group, extend its session, or remove it."""
-    check_protocol(context, "consumer")
+    require_rebalance_protocol(context, "consumer")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     check_subscription(context, request.subscribed_topic_names)
     command = ConsumerHeartbeat(
@@ -64,7 +64,7 @@ def consumer_group_heartbeat(
         context.client_id or "",
         format_client_host(context),
         makes_own_id=context.api_version >= 1,
-        may_describe=topic_filter(context),
+        may_describe=describable_topic_filter(context),
     )
     groups = context.broker.groups
     groups.check_heartbeat(command)
@@ -72,7 +72,7 @@ def consumer_group_heartbeat(
     answer = groups.write(
         request.group_id, lambda coordinator, now: coordinator.consumer_heartbeat(command, now)
     )
-    return map_deferred(answer, heartbeat_shape)
+    return map_deferred(answer, build_heartbeat_response)
 
 
 def _subscribed_names(names: Sequence[str] | None) -> tuple[str, ...] | None:

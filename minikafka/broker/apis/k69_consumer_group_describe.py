@@ -14,10 +14,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
-    assigned_topics,
-    check_protocol,
-    describe_error_response,
+    build_assignment_fields,
     describe_groups,
+    group_describe_error_response,
+    require_rebalance_protocol,
 )
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
@@ -36,12 +36,12 @@ _CLASSIC_MEMBER = 0
 _CONSUMER_MEMBER = 1
 
 
-@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=describe_error_response)
-def consumer_group_describe(
+@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=group_describe_error_response)
+def handle_consumer_group_describe(
     request: ConsumerGroupDescribeRequest, context: RequestContext
 ) -> Shape:
     """Return the state and the members of consumer groups."""
-    check_protocol(context, "consumer")
+    require_rebalance_protocol(context, "consumer")
     return describe_groups(
         request, context, GroupCoordinator.describe_consumer_group, _member_fields
     )
@@ -52,6 +52,6 @@ def _member_fields(group: ConsumerGroup, member: ConsumerMember, image: Metadata
     return {
         "instance_id": member.instance_id,
         "subscribed_topic_regex": member.regex,
-        "target_assignment": assigned_topics(target, image),
+        "target_assignment": build_assignment_fields(target, image),
         "member_type": _CONSUMER_MEMBER if member.classic is None else _CLASSIC_MEMBER,
     }

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
@@ -30,8 +30,8 @@ if TYPE_CHECKING:
 _CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
 
 
-@api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_only)
-def get_telemetry_subscriptions(
+@api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_code_response)
+def handle_get_telemetry_subscriptions(
     request: GetTelemetrySubscriptionsRequest, context: RequestContext
 ) -> Shape:
     """Return the client's metrics subscription."""

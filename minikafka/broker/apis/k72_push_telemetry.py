@@ -13,7 +13,7 @@ from __future__ import annotations
 import uuid
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.broker.requests.client_metric import PushedMetrics
@@ -25,8 +25,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import PushTelemetryRequest
 
 
-@api(ApiKey.PUSH_TELEMETRY, on_error=error_only)
-def push_telemetry(request: PushTelemetryRequest, context: RequestContext) -> Shape:
+@api(ApiKey.PUSH_TELEMETRY, on_error=error_code_response)
+def handle_push_telemetry(request: PushTelemetryRequest, context: RequestContext) -> Shape:
     """Keep the metrics of a client."""
     broker = context.broker
     telemetry = broker.telemetry

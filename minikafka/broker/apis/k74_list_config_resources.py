@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image_parts import (
@@ -32,8 +32,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListConfigResourcesRequest
 
 
-@api(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_only)
-def list_config_resources(
+@api(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_code_response)
+def handle_list_config_resources(
     request: ListConfigResourcesRequest, context: RequestContext
 ) -> Shape:
     """Return the type and the name of each resource."""

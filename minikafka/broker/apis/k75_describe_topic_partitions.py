@@ -25,10 +25,10 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.permissions import authorized_operations_field, unauthorized_topics
 from minikafka.broker.apis.registry import api
 from minikafka.broker.apis.topic_shapes import (
-    absent_topic_code,
-    partition_shape,
-    topic_shape,
-    unauthorized_topic_shape,
+    build_partition_metadata,
+    build_topic_metadata,
+    missing_topic_error_code,
+    unauthorized_topic_metadata,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -45,12 +45,12 @@ if TYPE_CHECKING:
 def _error_response(
     request: DescribeTopicPartitionsRequest, error: KafkaError, version: int
 ) -> Shape:
-    topics = [topic_shape(topic.name, None, error.code) for topic in request.topics]
+    topics = [build_topic_metadata(topic.name, None, error.code) for topic in request.topics]
     return {"topics": topics, "next_cursor": None}
 
 
 @api(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_response)
-def describe_topic_partitions(
+def handle_describe_topic_partitions(
     request: DescribeTopicPartitionsRequest, context: RequestContext
 ) -> Shape:
     """Return the partitions of the requested topics, up to the limit."""
@@ -58,7 +58,7 @@ def describe_topic_partitions(
     addresses = image.addresses(context.listener)
     names = _topic_names_from_cursor(request, image)
     refused = unauthorized_topics(context, Operation.DESCRIBE, names)
-    hidden = [unauthorized_topic_shape(name) for name in refused] if request.topics else []
+    hidden = [unauthorized_topic_metadata(name) for name in refused] if request.topics else []
     first = request.cursor.partition_index if request.cursor is not None else 0
     most = context.broker.config.max_request_partition_size_limit
     left = max(1, min(most, request.response_partition_limit))
@@ -73,11 +73,17 @@ def describe_topic_partitions(
         operations = authorized_operations_field(context, ResourceType.TOPIC, name)
         if topic is None:
             if request.topics:
-                topics.append(topic_shape(name, None, absent_topic_code(name), (), operations))
+                topics.append(
+                    build_topic_metadata(
+                        name, None, missing_topic_error_code(name), (), operations
+                    )
+                )
             continue
         end = min(len(topic.partitions), start + left)
         partitions = _describe_partitions(topic, range(start, end), image, addresses)
-        topics.append(topic_shape(name, topic.topic_id, ErrorCode.NONE, partitions, operations))
+        topics.append(
+            build_topic_metadata(name, topic.topic_id, ErrorCode.NONE, partitions, operations)
+        )
         if end < len(topic.partitions):
             return _response_with_cursor(topics + hidden, name, end)
         left -= max(0, end - start)
@@ -104,7 +110,7 @@ def _describe_partitions(
 ) -> list[Shape]:
     return [
         {
-            **partition_shape(index, topic.partitions[index], image, addresses),
+            **build_partition_metadata(index, topic.partitions[index], image, addresses),
             # A partition without a leader is no error in this API; its leader_id is -1.
             "error_code": ErrorCode.NONE,
             "eligible_leader_replicas": topic.partitions[index].elr,

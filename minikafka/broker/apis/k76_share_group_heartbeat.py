@@ -15,14 +15,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
+    build_heartbeat_response,
     check_subscription,
     format_client_host,
-    heartbeat_shape,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_and_message
-from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, check_enabled
+from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -35,12 +35,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareGroupHeartbeatRequest
 
 
-@api(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_and_message)
-def share_group_heartbeat(
+@api(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_message_response)
+def handle_share_group_heartbeat(
     request: ShareGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
     """Add a member to its group, extend its session, or remove it."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
         raise KafkaError(ErrorCode.INVALID_REQUEST)
@@ -56,4 +56,6 @@ def share_group_heartbeat(
         context.client_id or "",
         format_client_host(context),
     )
-    return map_deferred(context.broker.share_groups.heartbeat(command), heartbeat_shape)
+    return map_deferred(
+        context.broker.share_groups.heartbeat(command), build_heartbeat_response
+    )

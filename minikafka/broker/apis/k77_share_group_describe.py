@@ -13,9 +13,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import describe_error_response, describe_groups
+from minikafka.broker.apis.group_requests import describe_groups, group_describe_error_response
 from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.wire.shapes import Shape
@@ -25,8 +25,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareGroupDescribeRequest
 
 
-@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=describe_error_response)
-def share_group_describe(request: ShareGroupDescribeRequest, context: RequestContext) -> Shape:
+@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=group_describe_error_response)
+def handle_share_group_describe(
+    request: ShareGroupDescribeRequest, context: RequestContext
+) -> Shape:
     """Return the state and the members of share groups."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     return describe_groups(request, context, GroupCoordinator.describe_share_group)

@@ -24,19 +24,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,
     begin_acknowledging,
-    check_enabled,
+    build_share_response,
     check_member,
     partition_access_error,
+    require_share_groups_enabled,
     session_key,
-    share_partition_shape,
-    share_response,
+    share_partition_fields,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.broker.fetch.fetch_targets import is_unknown
+from minikafka.broker.fetch.fetch_targets import is_unknown_partition_error
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_fetch import (
     ShareFetch,
@@ -57,14 +57,14 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareFetchRequest
 
 
-@api(ApiKey.SHARE_FETCH, on_error=error_only)
-async def share_fetch(request: ShareFetchRequest, context: RequestContext) -> Shape:
+@api(ApiKey.SHARE_FETCH, on_error=error_code_response)
+async def handle_share_fetch(request: ShareFetchRequest, context: RequestContext) -> Shape:
     """Handle acknowledgements, then deliver records to a member."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     check_member(request, context)
     renews = bool(optional(request, "is_renew_ack", False))
     if renews:
-        _check_renewal(request)
+        _reject_fetch_with_lock_renewal(request)
     session = await _find_or_create_session(request, context)
     acknowledging = (
         begin_acknowledging(request, context) if _has_acknowledgements(request) else []
@@ -79,7 +79,7 @@ async def share_fetch(request: ShareFetchRequest, context: RequestContext) -> Sh
     return shape
 
 
-def _check_renewal(request: ShareFetchRequest) -> None:
+def _reject_fetch_with_lock_renewal(request: ShareFetchRequest) -> None:
     """Raise KafkaError INVALID_REQUEST if a request that renews locks would also fetch."""
     limits = {
         "maxBytes": request.max_bytes,
@@ -168,18 +168,18 @@ async def _fetch(
     if not (max_bytes and request.max_records):
         partition_keys = []
     requested = [
-        _resolve_target(session.key.group_id, partition_key, context)
+        _resolve_fetch_target(session.key.group_id, partition_key, context)
         for partition_key in partition_keys
     ]
     unknown = [
         ShareFetchResult(target, target.error)
         for target in requested
-        if target.error is not None and is_unknown(target.error.code)
+        if target.error is not None and is_unknown_partition_error(target.error.code)
     ]
     targets = [
         target
         for target in requested
-        if target.error is None or not is_unknown(target.error.code)
+        if target.error is None or not is_unknown_partition_error(target.error.code)
     ]
     fetch = ShareFetch(session.key.member_id, targets, limits, broker.replicas)
     if not targets or fetch.try_complete():
@@ -191,13 +191,13 @@ async def _fetch(
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
     fetched = await wait_for(fetch.answer)
     if context.connection_id:  # by now the partitions have their start offsets
-        broker.clients.note_fetch(
+        broker.clients.record_fetch_time(
             context.connection_id, context.client_id, session.partition_keys
         )
     return [*fetched, *unknown]
 
 
-def _resolve_target(
+def _resolve_fetch_target(
     group_id: str, partition_key: PartitionKey, context: RequestContext
 ) -> ShareFetchTarget:
     topic_id, index = partition_key
@@ -246,16 +246,20 @@ def _build_response(
         empty = ShareFetchResult(ShareFetchTarget(*partition_key))
         results.append((partition_key[0], _partition_result(empty, error, context)))
     refused = [(result.target.partition_key, result.error) for result in fetched]
-    return share_response(group_id, results, refused, context)
+    return build_share_response(group_id, results, refused, context)
 
 
 def _partition_result(
-    result: ShareFetchResult, refused: KafkaError | None, context: RequestContext
+    result: ShareFetchResult, acknowledge_error: KafkaError | None, context: RequestContext
 ) -> Shape:
     return {
-        **share_partition_shape(result.target.partition_key, result.error, context),
-        "acknowledge_error_code": 0 if refused is None else int(refused.code),
-        "acknowledge_error_message": None if refused is None else refused.message,
+        **share_partition_fields(result.target.partition_key, result.error, context),
+        "acknowledge_error_code": 0
+        if acknowledge_error is None
+        else int(acknowledge_error.code),
+        "acknowledge_error_message": None
+        if acknowledge_error is None
+        else acknowledge_error.message,
         "records": b"".join(batch.view for batch in result.batches),
         "acquired_records": [
             {"first_offset": first, "last_offset": last, "delivery_count": count}

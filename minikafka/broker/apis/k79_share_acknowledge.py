@@ -16,15 +16,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,
     begin_acknowledging,
-    check_enabled,
+    build_share_response,
     check_member,
+    require_share_groups_enabled,
     session_key,
-    share_partition_shape,
-    share_response,
+    share_partition_fields,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, default_error
@@ -36,10 +36,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareAcknowledgeRequest
 
 
-@api(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_only)
-async def share_acknowledge(request: ShareAcknowledgeRequest, context: RequestContext) -> Shape:
+@api(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_code_response)
+async def handle_share_acknowledge(
+    request: ShareAcknowledgeRequest, context: RequestContext
+) -> Shape:
     """Acknowledge records that a member holds."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     check_member(request, context)
     epoch = request.share_session_epoch
     if epoch == INITIAL_EPOCH:
@@ -51,7 +53,7 @@ async def share_acknowledge(request: ShareAcknowledgeRequest, context: RequestCo
     if epoch == FINAL_EPOCH:
         shares.end_session(key)
     results = [
-        (partition_key[0], share_partition_shape(partition_key, error, context))
+        (partition_key[0], share_partition_fields(partition_key, error, context))
         for partition_key, error in errors.items()
     ]
-    return share_response(key.group_id, results, errors.items(), context)
+    return build_share_response(key.group_id, results, errors.items(), context)

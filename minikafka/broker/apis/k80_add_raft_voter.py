@@ -21,7 +21,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.quorum.quorum_messages import check_cluster
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AddRaftVoterRequest
 
 
-@api(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_and_message)
-async def add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) -> Shape:
+@api(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_message_response)
+async def handle_add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) -> Shape:
     """Make an observer a voter."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
@@ -59,13 +59,13 @@ async def add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) 
     check_can_add_voter(machine.voter_set, voter)
     deadline_ms = clock.monotonic_ms() + max(0, to_ms(request.timeout))
 
-    def caught_up() -> bool:
+    def has_new_voter_caught_up() -> bool:
         leadership = machine.leadership
         return leadership is None or leadership.has_caught_up((voter.voter_id, directory_id))
 
     waits_for = [quorum.fetched, context.broker.metadata.controller_changed]
-    await wait_for(broker.purgatory.wait(caught_up, waits_for, deadline_ms))
-    if not caught_up():
+    await wait_for(broker.purgatory.wait(has_new_voter_caught_up, waits_for, deadline_ms))
+    if not has_new_voter_caught_up():
         raise KafkaError(
             ErrorCode.REQUEST_TIMED_OUT, f"Node {voter.voter_id} has not caught up in time."
         )

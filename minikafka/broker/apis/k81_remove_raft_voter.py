@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -29,8 +29,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import RemoveRaftVoterRequest
 
 
-@api(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_and_message)
-async def remove_raft_voter(request: RemoveRaftVoterRequest, context: RequestContext) -> Shape:
+@api(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_message_response)
+async def handle_remove_raft_voter(
+    request: RemoveRaftVoterRequest, context: RequestContext
+) -> Shape:
     """Remove a voter."""
     context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker

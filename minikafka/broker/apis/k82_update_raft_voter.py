@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_only
+from minikafka.broker.apis.registry import api, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -30,8 +30,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UpdateRaftVoterRequest
 
 
-@api(ApiKey.UPDATE_RAFT_VOTER, on_error=error_only)
-async def update_raft_voter(request: UpdateRaftVoterRequest, context: RequestContext) -> Shape:
+@api(ApiKey.UPDATE_RAFT_VOTER, on_error=error_code_response)
+async def handle_update_raft_voter(
+    request: UpdateRaftVoterRequest, context: RequestContext
+) -> Shape:
     """Store a voter's endpoints. The response has the leader, even after an error."""
     error = ErrorCode.NONE
     try:

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.INITIALIZE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
-async def initialize_share_group_state(
+async def handle_initialize_share_group_state(
     request: InitializeShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Create or reset the states of share-partitions."""

@@ -19,7 +19,7 @@ from minikafka.broker.apis.share_state_requests import (
     handle_share_partitions,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.broker.shares.persister import batch_shapes
+from minikafka.broker.shares.persister import state_batch_fields
 from minikafka.core.shares.share_state_records import StoredShare
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -32,7 +32,7 @@ _BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches":
 
 
 @api(ApiKey.READ_SHARE_GROUP_STATE, on_error=error_response_builder(_BLANK))
-async def read_share_group_state(
+async def handle_read_share_group_state(
     request: ReadShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Return the states of share-partitions to their leader."""
@@ -51,5 +51,5 @@ def _state_fields(state: StoredShare) -> Shape:
     return {
         "state_epoch": state.state_epoch,
         "start_offset": state.start_offset,
-        "state_batches": batch_shapes(state.batches),
+        "state_batches": state_batch_fields(state.batches),
     }

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
-async def write_share_group_state(
+async def handle_write_share_group_state(
     request: WriteShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Store the states of share-partitions."""

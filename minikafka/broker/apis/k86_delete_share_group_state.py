@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 @api(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
-async def delete_share_group_state(
+async def handle_delete_share_group_state(
     request: DeleteShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Delete the states of share-partitions."""

@@ -35,7 +35,7 @@ _BLANK = MappingProxyType(
 
 
 @api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=error_response_builder(_BLANK))
-async def read_share_group_state_summary(
+async def handle_read_share_group_state_summary(
     request: ReadShareGroupStateSummaryRequest, context: RequestContext
 ) -> Shape:
     """Return the start offsets of share-partitions."""

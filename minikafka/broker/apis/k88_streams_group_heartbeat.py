@@ -20,13 +20,13 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
-    check_protocol,
     check_subscription,
     format_client_host,
+    require_rebalance_protocol,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.apis.streams_requests import (
     assigned_tasks,
     create_internal_topics,
@@ -61,15 +61,15 @@ def _error_response(
     request: StreamsGroupHeartbeatRequest, error: KafkaError, version: int
 ) -> Shape:
     unchanged = ("active_tasks", "standby_tasks", "warmup_tasks", "partitions_by_user_endpoint")
-    return {**error_and_message(request, error, version), **dict.fromkeys(unchanged)}
+    return {**error_message_response(request, error, version), **dict.fromkeys(unchanged)}
 
 
 @api(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_response)
-async def streams_group_heartbeat(
+async def handle_streams_group_heartbeat(
     request: StreamsGroupHeartbeatRequest, context: RequestContext
 ) -> Shape:
     """Add a member to its group, extend its session, or remove it."""
-    check_protocol(context, "streams")
+    require_rebalance_protocol(context, "streams")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     topology = None if request.topology is None else _parse_topology(request.topology)
     if topology is not None:

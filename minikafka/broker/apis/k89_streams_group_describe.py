@@ -15,7 +15,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.group_requests import check_can_describe_group, check_protocol
+from minikafka.broker.apis.group_requests import (
+    check_can_describe_group,
+    require_rebalance_protocol,
+)
 from minikafka.broker.apis.permissions import (
     NOT_ASKED,
     authorized_operations_field,
@@ -58,11 +61,11 @@ def _error_response(
 
 
 @api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_response)
-def streams_group_describe(
+def handle_streams_group_describe(
     request: StreamsGroupDescribeRequest, context: RequestContext
 ) -> Shape:
     """Return the state, the topology and the members of streams groups."""
-    check_protocol(context, "streams")
+    require_rebalance_protocol(context, "streams")
     includes_description = optional(request, "include_topology_description", False)
     status = {
         "topology_description_status": _NOT_STORED if includes_description else _NOT_REQUESTED
@@ -118,7 +121,7 @@ def _group_error(group_id: str, error: KafkaError) -> Shape:
     }
 
 
-def _group_result(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
+def _group_result(group: StreamsGroup, latest_group: StreamsGroup) -> dict[str, Any]:
     assert group.topology is not None
     return {
         **error_fields(None),
@@ -126,12 +129,12 @@ def _group_result(group: StreamsGroup, latest: StreamsGroup) -> dict[str, Any]:
         "group_state": group.state_name,
         "group_epoch": group.epoch,
         "assignment_epoch": group.assignment_epoch,
-        "topology": _describe_topology(group.topology, latest.configured),
+        "topology": _describe_topology(group.topology, latest_group.configured),
         "members": [
             _describe_member(
                 member,
                 group.targets.get(member.member_id, TargetTasks()),
-                latest.task_offsets.get(member.member_id, TaskOffsets()),
+                latest_group.task_offsets.get(member.member_id, TaskOffsets()),
             )
             for member in group.members.values()
         ],

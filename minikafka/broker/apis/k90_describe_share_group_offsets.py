@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api, error_fields
-from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import wait_for
@@ -56,11 +56,11 @@ def _group_error(group_id: str, error: KafkaError) -> Shape:
 
 
 @api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_response)
-async def describe_share_group_offsets(
+async def handle_describe_share_group_offsets(
     request: DescribeShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Return the start offsets of share groups."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     return {"groups": [await _describe_group(group, context) for group in request.groups]}
 
 
@@ -76,14 +76,14 @@ async def _describe_group(
             context, Operation.DESCRIBE, [name for name, _ in requested]
         )
         topics = [
-            await _describe_topic(group.group_id, name, numbers, context)
-            for name, numbers in requested
+            await _describe_topic(group.group_id, name, partition_indexes, context)
+            for name, partition_indexes in requested
             if name not in refused
         ]
         if group.topics is not None:
             topics += [
-                _unauthorized_topic_result(name, numbers)
-                for name, numbers in requested
+                _unauthorized_topic_result(name, partition_indexes)
+                for name, partition_indexes in requested
                 if name in refused
             ]
     except KafkaError as error:
@@ -91,10 +91,12 @@ async def _describe_group(
     return {"group_id": group.group_id, "topics": topics, **error_fields(None)}
 
 
-def _unauthorized_topic_result(name: str, numbers: Iterable[int]) -> Shape:
+def _unauthorized_topic_result(name: str, partition_indexes: Iterable[int]) -> Shape:
     """Return the error result for a topic that the client may not describe."""
     error = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    partitions = [_partition_result(number, _NO_STATE, -1, error) for number in numbers]
+    partitions = [
+        _partition_result(number, _NO_STATE, -1, error) for number in partition_indexes
+    ]
     return {"topic_name": name, "topic_id": ZERO_ID, "partitions": partitions}
 
 
@@ -106,18 +108,18 @@ def _requested_partitions(
     names = context.broker.image.topic_names
     partitions = context.broker.share_groups.initialized(group.group_id)
     return [
-        (names[topic_id], numbers)
-        for topic_id, numbers in partitions.items()
+        (names[topic_id], partition_indexes)
+        for topic_id, partition_indexes in partitions.items()
         if topic_id in names
     ]
 
 
 async def _describe_topic(
-    group_id: str, name: str, numbers: Iterable[int], context: RequestContext
+    group_id: str, name: str, partition_indexes: Iterable[int], context: RequestContext
 ) -> Shape:
     topic = context.broker.image.topics.get(name)
     partitions: list[Shape] = []
-    for number in numbers:
+    for number in partition_indexes:
         summary = _NO_STATE
         error = None
         lag = -1
@@ -139,10 +141,10 @@ async def _describe_topic(
 
 
 def _partition_result(
-    number: int, summary: ShareSummary, lag: int, error: KafkaError | None
+    partition_index: int, summary: ShareSummary, lag: int, error: KafkaError | None
 ) -> Shape:
     return {
-        "partition_index": number,
+        "partition_index": partition_index,
         "start_offset": summary.start_offset,
         "leader_epoch": summary.leader_epoch,
         "lag": lag,

@@ -14,8 +14,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api, error_and_message, error_fields
-from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.apis.registry import api, error_fields, error_message_response
+from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.share_sessions import PartitionKey
 from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
@@ -32,12 +32,12 @@ _UNKNOWN = default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
-@api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_and_message)
-async def alter_share_group_offsets(
+@api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_message_response)
+async def handle_alter_share_group_offsets(
     request: AlterShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Reset a share group to other offsets."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.group_id:
         raise default_error(ErrorCode.INVALID_GROUP_ID)

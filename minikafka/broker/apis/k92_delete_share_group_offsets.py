@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api, error_and_message, error_fields
-from minikafka.broker.apis.share_requests import check_enabled
+from minikafka.broker.apis.registry import api, error_fields, error_message_response
+from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
 from minikafka.core.base.ids import ZERO_ID
@@ -35,12 +35,12 @@ _NOTHING = KafkaError(
 )
 
 
-@api(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_and_message)
-async def delete_share_group_offsets(
+@api(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_message_response)
+async def handle_delete_share_group_offsets(
     request: DeleteShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Delete a share group's state of topics."""
-    check_enabled(context)
+    require_share_groups_enabled(context)
     context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     topics = context.broker.image.topics

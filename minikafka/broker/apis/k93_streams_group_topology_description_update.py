@@ -15,9 +15,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import check_protocol
+from minikafka.broker.apis.group_requests import require_rebalance_protocol
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -28,12 +28,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import StreamsGroupTopologyDescriptionUpdateRequest
 
 
-@api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_and_message)
-def streams_group_topology_description_update(
+@api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_message_response)
+def handle_streams_group_topology_description_update(
     request: StreamsGroupTopologyDescriptionUpdateRequest, context: RequestContext
 ) -> Shape:
     """Refuse the description of a topology."""
-    check_protocol(context, "streams")
+    require_rebalance_protocol(context, "streams")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     raise KafkaError(
         ErrorCode.UNSUPPORTED_VERSION,

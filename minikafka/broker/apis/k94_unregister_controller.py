@@ -15,8 +15,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import require_cluster
-from minikafka.broker.apis.registry import api, error_and_message
+from minikafka.broker.apis.permissions import require_cluster_permission
+from minikafka.broker.apis.registry import api, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation
@@ -27,12 +27,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UnregisterControllerRequest
 
 
-@api(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_and_message)
-def unregister_controller(
+@api(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_message_response)
+def handle_unregister_controller(
     request: UnregisterControllerRequest, context: RequestContext
 ) -> Shape:
     """Check that a controller can be unregistered."""
-    require_cluster(context, Operation.ALTER)
+    require_cluster_permission(context, Operation.ALTER)
     broker = context.broker
     controller_id = request.controller_id
     if controller_id == broker.node_id:

@@ -18,15 +18,15 @@ def current_leader(
 
 
 def with_leader_endpoint(
-    image: MetadataImage, known: Sequence[NodeEndpoint], leader: BrokerId, listener: str
+    image: MetadataImage, endpoints: Sequence[NodeEndpoint], leader: BrokerId, listener: str
 ) -> Sequence[NodeEndpoint]:
-    """Return `known` with the leader's address added, if it is missing.
+    """Return `endpoints` with the leader's address added, if it is missing.
 
     Args:
         listener: name of the listener that the client uses.
     """
     broker = image.brokers.get(leader)
     address = None if broker is None else broker.address(listener)
-    if broker is None or address is None or any(e.node_id == leader for e in known):
-        return known
-    return [*known, NodeEndpoint(leader, *address, broker.rack)]
+    if broker is None or address is None or any(e.node_id == leader for e in endpoints):
+        return endpoints
+    return [*endpoints, NodeEndpoint(leader, *address, broker.rack)]

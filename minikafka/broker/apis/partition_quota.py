@@ -18,12 +18,12 @@ class PartitionQuota:
             versions are throttled after the change.
     """
 
-    def __init__(self, context: RequestContext, strict_from: int) -> None:
+    def __init__(self, context: RequestContext, strict_from_version: int) -> None:
         self._context = context
-        self._strict = context.api_version >= strict_from
+        self._strict = context.api_version >= strict_from_version
         self._free_ms = 0
 
-    def charge(self, count: int) -> None:
+    def charge(self, partition_count: int) -> None:
         """Count partitions that are created or deleted.
 
         Raises:
@@ -34,7 +34,11 @@ class PartitionQuota:
             return
         now_ms = context.broker.clock.monotonic_ms()
         allowed, throttle_ms = context.quotas.changed.take(
-            context.principal.name, context.client_id or "", count, now_ms, strict=self._strict
+            context.principal.name,
+            context.client_id or "",
+            partition_count,
+            now_ms,
+            strict=self._strict,
         )
         if throttle_ms:
             self._free_ms = now_ms + throttle_ms

@@ -25,7 +25,7 @@ NOT_ASKED = -(1 << 31)
 """The value of authorized operations if the client did not request them (KIP-430)."""
 
 
-def require_cluster(context: RequestContext, *operations: Operation) -> None:
+def require_cluster_permission(context: RequestContext, *operations: Operation) -> None:
     """Raise KafkaError unless one of the operations on the cluster is allowed.
 
     The message is that of Kafka's controller, without a dump of the request.

@@ -8,7 +8,7 @@ from typing import TypeAlias
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import (
     ADDS_FROM,
-    Unverified,
+    UnverifiedTransaction,
     transaction_to_verify,
 )
 from minikafka.broker.partition import Partition
@@ -37,7 +37,7 @@ Refusals: TypeAlias = Mapping[TopicPartition, KafkaError]
 
 def begin_verifications(
     request: ProduceRequest, context: RequestContext
-) -> Sequence[Unverified]:
+) -> Sequence[UnverifiedTransaction]:
     """Return the batches of a transactional request that the coordinator has to verify.
 
     If the request itself adds the partitions to the transaction, the coordinator must always be
@@ -102,21 +102,21 @@ def _transactional_batches(
 async def verify_transactions(
     request: ProduceRequest,
     context: RequestContext,
-    to_verify: Sequence[Unverified],
-    earlier: Deferred[None] | None,
+    to_verify: Sequence[UnverifiedTransaction],
+    previous_turn: Deferred[None] | None,
 ) -> Refusals:
     """Return the partitions that are not part of the transaction, according to the coordinator.
 
     Args:
-        to_verify: empty if only `earlier` is awaited.
+        to_verify: empty if only `previous_turn` is awaited.
     """
     transactional_id = request.transactional_id
     assert transactional_id is not None
     refusals: dict[TopicPartition, KafkaError] = {}
     if to_verify:
         refusals |= await _verify_with_retries(transactional_id, to_verify, context)
-    if earlier is not None:
-        await wait_for(earlier)
+    if previous_turn is not None:
+        await wait_for(previous_turn)
     for transaction in to_verify if context.api_version < ADDS_FROM else ():
         try:
             transaction.check_not_ended()
@@ -130,7 +130,7 @@ async def verify_transactions(
 def _reject_newly_unverified(
     request: ProduceRequest,
     context: RequestContext,
-    to_verify: Sequence[Unverified],
+    to_verify: Sequence[UnverifiedTransaction],
     refusals: dict[TopicPartition, KafkaError],
 ) -> None:
     """Refuse the batches that needed no verification when they arrived, and need it now.
@@ -148,7 +148,7 @@ def _reject_newly_unverified(
 
 
 async def _verify_with_retries(
-    transactional_id: str, to_verify: Sequence[Unverified], context: RequestContext
+    transactional_id: str, to_verify: Sequence[UnverifiedTransaction], context: RequestContext
 ) -> Refusals:
     """Ask the coordinator; ask again for a moment while the last transaction is completing.
 

@@ -20,16 +20,16 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 # A handler returns a shape or a Deferred of a shape, or is a coroutine function.
 Handler: TypeAlias = Callable[..., Any]
 # The answer for a request refused as a whole: (request, error, version) -> shape.
-ErrorShape: TypeAlias = Callable[[Any, KafkaError, int], Any]
+ErrorResponseBuilder: TypeAlias = Callable[[Any, KafkaError, int], Any]
 H = TypeVar("H", bound=Handler)
 
 
-def error_only(request: object, error: KafkaError, version: int) -> Shape:
+def error_code_response(request: object, error: KafkaError, version: int) -> Shape:
     """Return a response with the error code."""
     return {"error_code": error.code}
 
 
-def error_and_message(request: object, error: KafkaError, version: int) -> Shape:
+def error_message_response(request: object, error: KafkaError, version: int) -> Shape:
     """Return a response with the error code and the message."""
     return error_fields(error)
 
@@ -63,7 +63,7 @@ class Registration(Struct, frozen=True):
     key: ApiKey
     handler: Handler
     controller: bool
-    on_error: ErrorShape | None
+    on_error: ErrorResponseBuilder | None
 
 
 _DECLARED: dict[int, Registration] = {}
@@ -89,7 +89,7 @@ REGISTERED: dict[int, Registration] = _Handlers()
 
 
 def api(
-    key: ApiKey, *, controller: bool = False, on_error: ErrorShape | None = None
+    key: ApiKey, *, controller: bool = False, on_error: ErrorResponseBuilder | None = None
 ) -> Callable[[H], H]:
     """Register the decorated function as the handler of `key`.
 

@@ -35,7 +35,7 @@ MEMBER_ID_MAX = 36
 _HINTED = (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.FENCED_LEADER_EPOCH)
 
 
-def check_enabled(context: RequestContext) -> None:
+def require_share_groups_enabled(context: RequestContext) -> None:
     """Raise KafkaError UNSUPPORTED_VERSION unless share groups are enabled.
 
     Either the feature `share.version` enables them, or the config with which they were a preview.
@@ -118,7 +118,7 @@ def _acknowledge_partition(
         refusal = partition_access_error(partition_key, context)
         if refusal is not None and refusal.code is ErrorCode.UNKNOWN_TOPIC_ID:
             raise refusal
-        _check_batches(batches, types_max)
+        _check_acknowledgement_batches(batches, types_max)
         if refusal is not None:
             raise refusal
         if batches:
@@ -138,7 +138,7 @@ def _acknowledge_partition(
     return answer
 
 
-def _check_batches(batches: Iterable[_WireBatch], types_max: int) -> None:
+def _check_acknowledgement_batches(batches: Iterable[_WireBatch], types_max: int) -> None:
     """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
     for batch in batches:
@@ -172,7 +172,7 @@ def partition_access_error(
 # --- answering ---------------------------------------------------------------------------
 
 
-def share_partition_shape(
+def share_partition_fields(
     partition_key: PartitionKey, error: KafkaError | None, context: RequestContext
 ) -> Shape:
     """Return a partition, with the current leader if the error means that another broker leads."""
@@ -196,16 +196,16 @@ def _leader_hint(
     return (0, 0) if leader is None else leader
 
 
-def share_response(
+def build_share_response(
     group_id: str,
     results: Iterable[tuple[TopicId, Shape]],
-    refused: Iterable[tuple[PartitionKey, KafkaError | None]],
+    partition_errors: Iterable[tuple[PartitionKey, KafkaError | None]],
     context: RequestContext,
 ) -> Shape:
     """Return a response with its partitions, and the addresses of the leaders that they name."""
     image = context.broker.image
     nodes: Sequence[NodeEndpoint] = ()
-    for partition_key, error in refused:
+    for partition_key, error in partition_errors:
         if error is not None and error.code in _HINTED:
             leader = _leader_hint(partition_key, error, context)
             nodes = with_leader_endpoint(image, nodes, leader[0], context.listener)

@@ -7,7 +7,7 @@ from types import MappingProxyType
 from typing import Protocol, TypeVar
 from uuid import UUID
 
-from minikafka.broker.apis.registry import ErrorShape, error_fields
+from minikafka.broker.apis.registry import ErrorResponseBuilder, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.decisions import Decision, Moment
@@ -49,11 +49,11 @@ Decide = Callable[[ShareCoordinator, ShareKey, P, Moment], Decision[T]]
 """Calls the coordinator for one share-partition, with its part of the request."""
 
 
-def error_response_builder(blank: Shape) -> ErrorShape:
+def error_response_builder(default_fields: Shape) -> ErrorResponseBuilder:
     """Return a function that builds a response with an error for every share-partition.
 
     Args:
-        blank: the other fields that this API requires, with their defaults.
+        default_fields: the other fields that this API requires, with their defaults.
     """
 
     def error_response(
@@ -61,7 +61,7 @@ def error_response_builder(blank: Shape) -> ErrorShape:
     ) -> Shape:
         results = partition_results(
             request.topics,
-            lambda _, partition: _partition_result(partition.partition, error, blank),
+            lambda _, partition: _partition_result(partition.partition, error, default_fields),
             name="topic_id",
         )
         return {"results": results}
@@ -77,10 +77,10 @@ async def handle_share_partitions(
     request: _StateRequest[P],
     context: RequestContext,
     decide: Decide[P, T],
-    shape: Callable[[T], Shape] = lambda _: {},
-    blank: Shape = MappingProxyType({}),
+    build_fields: Callable[[T], Shape] = lambda _: {},
+    default_fields: Shape = MappingProxyType({}),
 ) -> Shape:
-    """Require CLUSTER_ACTION, and return the response; `shape` builds the fields of each success.
+    """Require CLUSTER_ACTION, and return the response; `build_fields` builds the fields of each success.
 
     As in Kafka the response is empty if there is no group id, or if a topic has no partitions.
     """
@@ -101,10 +101,12 @@ async def handle_share_partitions(
         try:
             result = await wait_for(answer)
         except KafkaError as error:
-            results.append((topic_id, _partition_result(partition.partition, error, blank)))
+            results.append(
+                (topic_id, _partition_result(partition.partition, error, default_fields))
+            )
         else:
             results.append(
-                (topic_id, _partition_result(partition.partition, None, shape(result)))
+                (topic_id, _partition_result(partition.partition, None, build_fields(result)))
             )
     return {"results": by_topic(results, "topic_id")}
 

@@ -66,7 +66,7 @@ async def _create_topics(
     state.requested |= names
     try:
         refused = await request_topic_creation(
-            [_creatable_topic(topic) for topic in topics], context
+            [_build_creatable_topic(topic) for topic in topics], context
         )
     finally:
         for name in names:
@@ -75,7 +75,7 @@ async def _create_topics(
     state.refused |= {name: (reason, until_ms) for name, reason in refused.items()}
 
 
-def _creatable_topic(topic: InternalTopic) -> Shape:
+def _build_creatable_topic(topic: InternalTopic) -> Shape:
     factor = topic.replication_factor or -1
     return new_topic_shape(topic.name, topic.partitions, factor, topic.configs)
 
@@ -83,12 +83,12 @@ def _creatable_topic(topic: InternalTopic) -> Shape:
 def assigned_tasks(tasks: AssignedTasks | TargetTasks | None) -> Shape:
     """Return the active, standby and warm-up tasks; all are null for None."""
     return {
-        f"{role}_tasks": None if tasks is None else _task_shapes(getattr(tasks, role))
+        f"{role}_tasks": None if tasks is None else _build_task_id_fields(getattr(tasks, role))
         for role in ("active", "standby", "warmup")
     }
 
 
-def _task_shapes(tasks: Iterable[TaskId]) -> list[Shape]:
+def _build_task_id_fields(tasks: Iterable[TaskId]) -> list[Shape]:
     """Return tasks by subtopology."""
     return [
         {"subtopology_id": subtopology_id, "partitions": numbers}

@@ -50,12 +50,12 @@ async def forward_token_request(key: ApiKey, request: object, context: RequestCo
     return await forward(services, key, context.api_version, request, client)
 
 
-def error_time(error: KafkaError) -> int:
+def error_response_timestamp(error: KafkaError) -> int:
     """Return an error's timestamp: as in Kafka, -1 from a broker, 0 from the controller."""
     return _NO_TIME if error.code in _OF_BROKER else 0
 
 
-def principal_shape(principal: Principal, prefix: str = "") -> Shape:
+def principal_fields(principal: Principal, prefix: str = "") -> Shape:
     """Return the fields for a principal."""
     return {
         f"{prefix}principal_type": principal.type,
@@ -65,10 +65,10 @@ def principal_shape(principal: Principal, prefix: str = "") -> Shape:
 
 def owner_and_requester_fields(owner: Principal, requester: Principal) -> Shape:
     """Return the fields for the owner of a token and for the user who requested it."""
-    return {**principal_shape(owner), **principal_shape(requester, "token_requester_")}
+    return {**principal_fields(owner), **principal_fields(requester, "token_requester_")}
 
 
-def token_shape(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
+def token_fields(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
     """Return the times, the id and the HMAC of a token."""
     return {
         "issue_timestamp": token.issued_ms,
@@ -81,7 +81,7 @@ def token_shape(token_id: str, token: DelegationToken, context: RequestContext) 
 
 def expiry_error_response(request: object, error: KafkaError, version: int) -> Shape:
     """Return the response to a failed request to renew or expire a token."""
-    return {"error_code": error.code, "expiry_timestamp": error_time(error)}
+    return {"error_code": error.code, "expiry_timestamp": error_response_timestamp(error)}
 
 
 async def change_expiry(

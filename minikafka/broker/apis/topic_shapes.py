@@ -30,14 +30,14 @@ def advertised_controller(image: MetadataImage, controller_id: BrokerId | None) 
     return alive[0] if alive else NO_LEADER
 
 
-def absent_topic_code(name: str) -> ErrorCode:
+def missing_topic_error_code(name: str) -> ErrorCode:
     """Return the error code of a missing topic: it does not exist, or its name is invalid."""
     if topic_name_problem(name):
         return ErrorCode.INVALID_TOPIC_EXCEPTION
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
-def topic_shape(
+def build_topic_metadata(
     name: str | None,
     topic_id: TopicId | None,
     code: ErrorCode,
@@ -55,13 +55,13 @@ def topic_shape(
     }
 
 
-def unauthorized_topic_shape(name: str | None, topic_id: TopicId | None = None) -> Shape:
+def unauthorized_topic_metadata(name: str | None, topic_id: TopicId | None = None) -> Shape:
     """Return the error for a topic that the client may not describe, whether it exists or not."""
-    shape = topic_shape(name, topic_id, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    shape = build_topic_metadata(name, topic_id, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     return {**shape, "is_internal": False}
 
 
-def partition_shape(
+def build_partition_metadata(
     index: int,
     partition: PartitionImage,
     image: MetadataImage,

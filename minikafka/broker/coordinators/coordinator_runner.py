@@ -104,7 +104,7 @@ class _Write(Delayed):
         end_offset: Offset,
         answer: Deferred[Any],
         now: Callable[[], Moment],
-        failed: Callable[[], None],
+        on_failure: Callable[[], None],
     ) -> None:
         super().__init__()
         self.records = decision.records
@@ -112,7 +112,7 @@ class _Write(Delayed):
         self._decision = decision
         self._answer = answer
         self._now = now
-        self._failed = failed
+        self._failed = on_failure
 
     def complete(self, error: ErrorCode) -> None:
         """Send the answer, unless it was sent already."""
@@ -371,7 +371,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         deadline_ms = self.coordinator.next_deadline_ms()
         self._alarm = self._purgatory.rearm(self._alarm, deadline_ms, self.tick)
 
-    def check_now(self) -> None:
+    def run_periodic_checks_now(self) -> None:
         """Do all periodic checks of the machine now."""
         if not self.loading:
             self.coordinator.schedule_expiry_check_now(self._now())

@@ -136,14 +136,18 @@ class GroupTopics:
         unlike = sorted(self.topics.by_name.keys() ^ image.topics.keys())
         return dict.fromkeys((*changed, *unlike))
 
-    def _build_or_reuse_topic(self, topic: TopicImage, former: Topic | None) -> Topic:
+    def _build_or_reuse_topic(self, topic: TopicImage, previous_topic: Topic | None) -> Topic:
         known = self._racks
         racks = tuple(
             tuple(known[replica] for replica in partition.replicas if replica in known)
             for partition in topic.partitions
         )
-        if former is not None and former.topic_id == topic.topic_id and former.racks == racks:
-            return former
+        if (
+            previous_topic is not None
+            and previous_topic.topic_id == topic.topic_id
+            and previous_topic.racks == racks
+        ):
+            return previous_topic
         return Topic(topic.name, topic.topic_id, racks)
 
 

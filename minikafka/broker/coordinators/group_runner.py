@@ -90,30 +90,34 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
             partition, coordinator, codec, replicas, commit_timeout_ms=commit_timeout_ms
         )
 
-    def end_sessions(self, present: Container[tuple[str, ...]]) -> Deferred[None]:
-        """Remove all members not in `present`; the value is set when that is committed.
+    def end_sessions(self, members_to_keep: Container[tuple[str, ...]]) -> Deferred[None]:
+        """Remove all members not in `members_to_keep`; the value is set when that is committed.
 
         Args:
-            present: group ids and member ids.
+            members_to_keep: group ids and member ids.
 
         Raises:
             KafkaError: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR.
         """
         self._check_active()
-        self.coordinator.end_sessions(lambda member: member not in present, self._now())
+        self.coordinator.end_sessions(lambda member: member not in members_to_keep, self._now())
         self.tick()
         return self.read_stable(lambda coordinator: None)
 
     def evict_when_new_member_joins(
-        self, leaving: Container[tuple[str, ...]], known: Container[tuple[str, ...]]
+        self,
+        leaving_members: Container[tuple[str, ...]],
+        known_clients: Container[tuple[str, ...]],
     ) -> None:
-        """Remove the members in `leaving` as soon as a client outside `known` uses their group."""
+        """Remove the members in `leaving_members` as soon as a client outside `known_clients` uses their group."""
         coordinator = self.coordinator
 
         def evict_if_new_member(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
-            if (group, getattr(command, "member_id", "")) not in known:
-                coordinator.end_sessions(lambda old: old[0] == group and old in leaving, now)
+            if (group, getattr(command, "member_id", "")) not in known_clients:
+                coordinator.end_sessions(
+                    lambda old: old[0] == group and old in leaving_members, now
+                )
 
         coordinator.on_command = evict_if_new_member
 

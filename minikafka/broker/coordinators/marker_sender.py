@@ -40,12 +40,12 @@ class MarkerSender:
         self,
         services: BrokerServices,
         runner: CoordinatorRunner[TransactionCoordinator],
-        owed: MarkersOwed,
+        owed_markers: MarkersOwed,
         coordinator_epoch: LeaderEpoch,
     ) -> None:
         self._services = services
         self._runner = runner
-        self._owed = owed
+        self._owed = owed_markers
         self._coordinator_epoch = coordinator_epoch
 
     async def run(self) -> None:

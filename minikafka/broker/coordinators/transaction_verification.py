@@ -42,7 +42,7 @@ class TransactionUnverified(KafkaError):
     """The coordinator did not confirm the transaction of a batch. Clients see the message."""
 
 
-class Unverified(NamedTuple):
+class UnverifiedTransaction(NamedTuple):
     """A transaction that was not open in the leader's log when a batch of it arrived."""
 
     partition: Partition
@@ -77,7 +77,7 @@ class Unverified(NamedTuple):
 
 def transaction_to_verify(
     partition: Partition, producer_id: ProducerId, producer_epoch: int
-) -> Unverified | None:
+) -> UnverifiedTransaction | None:
     """Return the transaction to verify; None if it is open or this broker does not lead."""
     leader = partition.leader
     if leader is None:
@@ -91,7 +91,7 @@ def transaction_to_verify(
         return None
     last_offset = -1 if entry is None else entry.last_offset
     is_fenced = entry is not None and entry.producer_epoch > producer_epoch
-    return Unverified(partition, producer_id, producer_epoch, last_offset, is_fenced)
+    return UnverifiedTransaction(partition, producer_id, producer_epoch, last_offset, is_fenced)
 
 
 class TransactionVerifier:
@@ -128,7 +128,7 @@ class TransactionVerifier:
     async def verify(
         self,
         transactional_id: str,
-        to_verify: Sequence[Unverified],
+        to_verify: Sequence[UnverifiedTransaction],
         api_version: int,
     ) -> Mapping[TopicPartition, KafkaError]:
         """Return the partitions that the producer must not write to, each with its error.
@@ -172,7 +172,7 @@ class TransactionVerifier:
     async def _send_add_partitions(
         self,
         transactional_id: str,
-        producer: Unverified,
+        producer: UnverifiedTransaction,
         partitions: Sequence[TopicPartition],
         *,
         verify_only: bool,

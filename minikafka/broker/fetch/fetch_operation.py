@@ -14,13 +14,13 @@ from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, Tar
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
     accumulated_bytes,
+    caught_up_response,
     is_caught_up,
     is_stale_metadata_error,
+    partition_sort_key,
     read_target,
     record_follower_fetch,
-    response_order,
     was_watermark_sent,
-    watermark_response,
 )
 from minikafka.broker.fetch.idle_partitions import IdlePartitions, PartitionResult
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -37,7 +37,7 @@ READ_COMMITTED = 1
 """The isolation level read_committed; read_uncommitted is 0."""
 
 
-class _Gathered(Struct):
+class _ReadResults(Struct):
     """The result of one pass over the targets.
 
     Attributes:
@@ -104,17 +104,17 @@ class FetchOperation(ParkedFetch):
 
     def try_complete(self) -> bool:
         """Answer if there are enough records."""
-        gathered = self._read_partitions(last_try=False)
+        read_results = self._read_partitions(last_try=False)
         if (
-            not gathered.urgent
-            and gathered.size < self._request.min_bytes
-            and not (gathered.size and self._logs_have_min_bytes(gathered))
+            not read_results.urgent
+            and read_results.size < self._request.min_bytes
+            and not (read_results.size and self._logs_have_min_bytes(read_results))
         ):
             return False
-        self._respond(gathered)
+        self._respond(read_results)
         return True
 
-    def _logs_have_min_bytes(self, gathered: _Gathered) -> bool:
+    def _logs_have_min_bytes(self, read_results: _ReadResults) -> bool:
         """Return True if the logs have min_bytes, although the response has less.
 
         The limits cut a response at a whole batch. With a limit near min_bytes, the fetch would
@@ -130,7 +130,7 @@ class FetchOperation(ParkedFetch):
                     committed_only=self._request.isolation_level == READ_COMMITTED,
                 ),
             )
-            for _, target, response in gathered.results
+            for _, target, response in read_results.results
             if not (throttles and self._is_throttled(target))
         )
         return size >= self._request.min_bytes
@@ -153,10 +153,10 @@ class FetchOperation(ParkedFetch):
             self.finish()
             self._respond(self._read_partitions(last_try=False))
 
-    def _read_partitions(self, *, last_try: bool) -> _Gathered:
+    def _read_partitions(self, *, last_try: bool) -> _ReadResults:
         if self._idle is not None:
             self._targets = self._idle.add_changed_targets(self._targets)
-        gathered = _Gathered([], [])
+        read_results = _ReadResults([], [])
         replicas = self._replicas
         left = self._max_bytes
         committed_only = self._request.isolation_level == READ_COMMITTED
@@ -173,7 +173,7 @@ class FetchOperation(ParkedFetch):
                 if was_watermark_sent(target):
                     del looked_at[key]
                 else:
-                    gathered.quiet.append((key, target))
+                    read_results.quiet.append((key, target))
                 continue
             waits = throttles and self._is_throttled(target)
             response = read_target(
@@ -185,22 +185,22 @@ class FetchOperation(ParkedFetch):
                 at_least_one=at_least_one and not waits,
             )
             if response.size:
-                gathered.size += response.size
+                read_results.size += response.size
                 left = left - response.size if left > response.size else 0
                 at_least_one = False
             else:
                 if response.error_code:
                     left = max(0, left)
-                if not self._classify_empty_response(
-                    gathered, target, response, last_try=last_try
+                if not self._triage_empty_partition_response(
+                    read_results, target, response, last_try=last_try
                 ):
                     continue
-            gathered.results.append((key, target, response))
-        return gathered
+            read_results.results.append((key, target, response))
+        return read_results
 
-    def _classify_empty_response(
+    def _triage_empty_partition_response(
         self,
-        gathered: _Gathered,
+        read_results: _ReadResults,
         target: FetchTarget,
         response: FetchPartitionResponse,
         *,
@@ -208,28 +208,28 @@ class FetchOperation(ParkedFetch):
     ) -> bool:
         """Note whether a response without records is urgent; return whether to include it."""
         if response.error_code:
-            gathered.refused = True
+            read_results.refused = True
             if not last_try and self._may_wait_for_metadata(target, response):
                 # The follower has applied metadata that this broker has not applied yet.
                 return False
             # As in Kafka, the response waits for records of the partitions that are permitted.
-            gathered.urgent = gathered.urgent or not target.refused
+            read_results.urgent = read_results.urgent or not target.refused
         elif (
             response.diverging_epoch is not None
             or response.snapshot_id is not None
             or response.preferred_read_replica >= 0
         ):
             # The fetcher has to act first, so waiting would bring no records.
-            gathered.urgent = True
+            read_results.urgent = True
         elif self._from_replica:
-            self._record_progress(target, response)
+            self._record_follower_offset(target, response)
             # A follower gets a new log start at once, because DeleteRecords waits for it. It gets
             # a new high watermark at once if it reports its own (KIP-1166).
             started = response.log_start_offset != target.cached_log_start_offset
             if (started and not self._full and self._session is not None) or (
                 response.high_watermark > target.high_watermark
             ):
-                gathered.urgent = True
+                read_results.urgent = True
         return True
 
     def _may_wait_for_metadata(
@@ -261,7 +261,7 @@ class FetchOperation(ParkedFetch):
         (KIP-73).
         """
         replicas = self._replicas
-        if target.topic is None or target.is_copy:
+        if target.topic is None or target.is_repair_fetch:
             return False
         if not replicas.throttles.leader.is_throttled(target.topic, target.index):
             return False
@@ -269,18 +269,20 @@ class FetchOperation(ParkedFetch):
         leader = None if partition is None else partition.leader
         return leader is not None and target.replica_id not in leader.isr
 
-    def _record_throttled(self, gathered: _Gathered) -> None:
+    def _record_throttled_bytes(self, read_results: _ReadResults) -> None:
         """Count the bytes that go to replicas of throttled partitions, in the ISR or not."""
         quota = self._replicas.throttles.leader
         size = sum(
             response.size
-            for _, target, response in gathered.results
+            for _, target, response in read_results.results
             if target.topic is not None and quota.is_throttled(target.topic, target.index)
         )
         if size:
             quota.record(size, self._now_ms())
 
-    def _record_progress(self, target: FetchTarget, response: FetchPartitionResponse) -> None:
+    def _record_follower_offset(
+        self, target: FetchTarget, response: FetchPartitionResponse
+    ) -> None:
         """Record the follower's offset if this broker did not lead yet when the request arrived.
 
         If that advances the high watermark, send the new value: the session assumes that the
@@ -295,29 +297,29 @@ class FetchOperation(ParkedFetch):
             response.high_watermark = partition.log.high_watermark
             response.last_stable_offset = partition.log.last_stable_offset
 
-    def _respond(self, gathered: _Gathered) -> None:
+    def _respond(self, read_results: _ReadResults) -> None:
         session = self._session
         committed_only = self._request.isolation_level == READ_COMMITTED
-        for key, target in gathered.quiet:
+        for key, target in read_results.quiet:
             assert target.partition is not None
-            response = watermark_response(target.partition, committed_only)
-            gathered.results.append((key, target, response))
+            response = caught_up_response(target.partition, committed_only)
+            read_results.results.append((key, target, response))
         if self._from_replica and self._replicas.throttles.leader.active:
-            self._record_throttled(gathered)
+            self._record_throttled_bytes(read_results)
         results: list[PartitionResult] = []
         if self._idle is not None:
-            results = self._idle.complete(gathered.results)
+            results = self._idle.complete(read_results.results)
         elif session is None:
-            results += gathered.results
+            results += read_results.results
         else:
             session.parked = None
-            for key, target, response in gathered.results:
+            for key, target, response in read_results.results:
                 if self._update_session_partition(session, key, target, response) or self._full:
                     results.append((key, target, response))
-        if gathered.refused:
-            results.sort(key=lambda result: response_order(result[2].error_code))
+        if read_results.refused:
+            results.sort(key=lambda result: partition_sort_key(result[2].error_code))
         answer = _build_response(results, 0 if session is None else session.number)
-        if gathered.refused:
+        if read_results.refused:
             self._on_refusal(answer)
         self.answer.set(answer)
 

@@ -70,14 +70,14 @@ class FetchSession(Watcher):
 
     def __init__(
         self,
-        number: int,
+        session_id: int,
         replicas: ReplicaManager,
         schedule: Callable[[Callable[[], None]], object],
         *,
         from_replica: bool,
         uses_topic_ids: bool,
     ) -> None:
-        self.number = number
+        self.number = session_id
         self.epoch = 1
         self.from_replica = from_replica
         self.uses_topic_ids = uses_topic_ids
@@ -123,7 +123,7 @@ class FetchSession(Watcher):
         if target is None:
             target = self.targets[key] = FetchTarget(topic, topic_id, requested)
             target.activity = self.activity
-            self._watch(key, target)
+            self._watch_partition(key, target)
         else:
             target.update(requested)
         self.dirty[key] = target
@@ -167,12 +167,12 @@ class FetchSession(Watcher):
             return
         self.dirty[key] = self.targets[key]
         if partition.deleted:
-            self._unwatch(key, partition)
+            self._unwatch_partition(key, partition)
         elif self.from_replica and condition is partition.high_watermark_moved:
             return
-        self.wake_soon()
+        self.schedule_parked_fetch_retry()
 
-    def wake_soon(self) -> None:
+    def schedule_parked_fetch_retry(self) -> None:
         """Retry the parked request once for all changes of this turn."""
         if self.parked is not None and not self._scheduled:
             self._scheduled = True
@@ -184,7 +184,7 @@ class FetchSession(Watcher):
         if parked is not None and not parked.done and parked.try_complete():
             parked.finish()
 
-    def _watch(self, key: TargetKey, target: FetchTarget) -> None:
+    def _watch_partition(self, key: TargetKey, target: FetchTarget) -> None:
         hosted = None
         if target.topic is not None:
             hosted = self._replicas.partition((target.topic, target.index))
@@ -198,7 +198,7 @@ class FetchSession(Watcher):
         hosted.log_end_moved.watchers[self] = None
         hosted.high_watermark_moved.watchers[self] = None
 
-    def _unwatch(self, key: TargetKey, partition: Partition) -> None:
+    def _unwatch_partition(self, key: TargetKey, partition: Partition) -> None:
         """Stop watching a deleted partition; a partition of the same name may be created later."""
         self.watched.pop(key, None)
         self._detach_from_partition(partition)
@@ -218,10 +218,10 @@ class FetchSession(Watcher):
             if target.topic is None and target.topic_id is not None:
                 target.topic = self._replicas.topic_name(target.topic_id)
             self.dirty[key] = target
-            self._watch(key, target)
+            self._watch_partition(key, target)
         if not self._unresolved:
             self._replicas.roles_changed.watchers.pop(self, None)
-        self.wake_soon()
+        self.schedule_parked_fetch_retry()
 
 
 class FetchSessionCache:
@@ -251,18 +251,18 @@ class FetchSessionCache:
     def __len__(self) -> int:
         return len(self._sessions)
 
-    def peek(self, number: int) -> FetchSession | None:
+    def peek(self, session_id: int) -> FetchSession | None:
         """Return a session without changing it, or None if it does not exist."""
-        return self._sessions.get(number)
+        return self._sessions.get(session_id)
 
-    def find(self, number: int, epoch: int, *, uses_topic_ids: bool) -> FetchSession:
+    def find(self, session_id: int, epoch: int, *, uses_topic_ids: bool) -> FetchSession:
         """Return the session of a request, and increment the session's epoch.
 
         Raises:
             KafkaError: FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH,
                 FETCH_SESSION_TOPIC_ID_ERROR (names and ids mixed in one session).
         """
-        session = self._sessions.get(number)
+        session = self._sessions.get(session_id)
         if session is None:
             raise KafkaError(ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
         if session.epoch != epoch:
@@ -278,36 +278,36 @@ class FetchSessionCache:
         """Return a new session, or None if active sessions use all slots."""
         if len(self._sessions) >= self._slots and not self._evict(from_replica, now_ms):
             return None
-        number = 0
-        while number == 0 or number in self._sessions:
-            number = self._generator.randint(1, 2**31 - 1)
+        session_id = 0
+        while session_id == 0 or session_id in self._sessions:
+            session_id = self._generator.randint(1, 2**31 - 1)
         session = FetchSession(
-            number,
+            session_id,
             self._replicas,
             self._schedule,
             from_replica=from_replica,
             uses_topic_ids=uses_topic_ids,
         )
         session.used_ms = now_ms
-        self._sessions[number] = session
+        self._sessions[session_id] = session
         return session
 
-    def remove(self, number: int) -> None:
+    def remove(self, session_id: int) -> None:
         """Close a session, if it exists; 0 means no session."""
-        session = self._sessions.pop(number, None)
+        session = self._sessions.pop(session_id, None)
         if session is not None:
             session.close()
 
     def close(self) -> None:
         """Close all sessions."""
-        for number in tuple(self._sessions):
-            self.remove(number)
+        for session_id in tuple(self._sessions):
+            self.remove(session_id)
 
     def close_consumers(self) -> None:
         """Close the sessions of consumers, and keep those of followers."""
-        for number, session in tuple(self._sessions.items()):
+        for session_id, session in tuple(self._sessions.items()):
             if not session.from_replica:
-                self.remove(number)
+                self.remove(session_id)
 
     def _evict(self, for_replica: bool, now_ms: int) -> bool:
         """Remove the session that was unused for longest; only a follower may evict a follower."""

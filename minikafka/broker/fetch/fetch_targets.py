@@ -93,7 +93,7 @@ class FetchTarget:
         self.update(requested)
 
     @property
-    def is_copy(self) -> bool:
+    def is_repair_fetch(self) -> bool:
         """True if a broker asks for a copy of records that its disk has damaged."""
         return self.current_leader_epoch == COPY_EPOCH and self.replica_id >= 0
 
@@ -135,12 +135,12 @@ _UNKNOWN: Mapping[int, int] = MappingProxyType(
 )
 
 
-def is_unknown(error_code: int) -> bool:
+def is_unknown_partition_error(error_code: int) -> bool:
     """Return True if the error means that the fetcher sees no such partition."""
     return error_code in _UNKNOWN
 
 
-def response_order(error_code: int) -> int:
+def partition_sort_key(error_code: int) -> int:
     """Return the place of a partition in a response: unknown partitions come last, as in Kafka."""
     return _UNKNOWN.get(error_code, 0)
 
@@ -169,14 +169,15 @@ def find_partition(
         target.index,
         target.current_leader_epoch,
         internal=from_replica,
-        or_following=target.any_replica or target.is_copy,
+        or_following=target.any_replica or target.is_repair_fetch,
     )
     if target.topic_id is not None and target.topic_id != partition.topic_id:
         raise KafkaError(ErrorCode.INCONSISTENT_TOPIC_ID)
-    if partition.is_doubtful and not target.is_copy:  # a consumer would reset its offset
+    # A consumer that reads a doubtful log would reset its offset.
+    if partition.is_doubtful and not target.is_repair_fetch:
         raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     leader = partition.leader
-    if leader is None or target.is_copy:
+    if leader is None or target.is_repair_fetch:
         return partition
     # A broker follows the metadata log without being one of its replicas.
     replica = target.replica_id
@@ -197,7 +198,7 @@ def record_follower_fetch(
     log = partition.log
     offset = target.fetch_offset
     epoch = target.last_fetched_epoch
-    if target.is_copy:
+    if target.is_repair_fetch:
         return False
     if isinstance(leader, MetadataLeader):
         return leader.on_fetch((target.replica_id, target.directory_id), offset, epoch)
@@ -255,7 +256,7 @@ def was_watermark_sent(target: FetchTarget) -> bool:
     return target.partition.log.high_watermark == target.cached_high_watermark
 
 
-def watermark_response(partition: Partition, committed_only: bool) -> FetchPartitionResponse:
+def caught_up_response(partition: Partition, committed_only: bool) -> FetchPartitionResponse:
     """Return the response for a fetcher at the end: the same as a read would return."""
     log = partition.log
     return FetchPartitionResponse(
@@ -290,7 +291,7 @@ def read_target(
         partition = find_partition(replicas, target, from_replica=from_replica)
     except KafkaError as error:
         response.error_code = error.code
-        response.aborted_transactions = [] if is_unknown(error.code) else None
+        response.aborted_transactions = [] if is_unknown_partition_error(error.code) else None
         return response
     log = partition.log
     offset = target.fetch_offset
@@ -304,7 +305,7 @@ def read_target(
     elif may_part and not _report_divergence(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
         return _set_out_of_range_error(response, log, from_replica)
-    if log.awaits_copy and _diverges_at_hole(log, response):
+    if log.awaits_copy and _diverges_at_damaged_range(log, response):
         return FetchPartitionResponse(target.index, ErrorCode.KAFKA_STORAGE_ERROR)
     if response.diverging_epoch is None and response.snapshot_id is None:
         if not log.log_start_offset <= offset <= log.log_end_offset:
@@ -315,7 +316,8 @@ def read_target(
             try:
                 records = _read(log, target, limit, max_bytes, at_least_one)
             except KafkaError as error:
-                return FetchPartitionResponse(target.index, _read_error(log, target, error))
+                code = _error_code_for_failed_read(log, target, error)
+                return FetchPartitionResponse(target.index, code)
             response.batches, response.size = records
             if committed_only and records.batches:
                 # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
@@ -339,7 +341,7 @@ def _read(
     return log.read(target.fetch_offset, most, limit, at_least_one=at_least_one)
 
 
-def _diverges_at_hole(log: PartitionLog, response: FetchPartitionResponse) -> bool:
+def _diverges_at_damaged_range(log: PartitionLog, response: FetchPartitionResponse) -> bool:
     """Return True if the fetcher would remove records because of the guessed epochs of a hole."""
     return (
         response.diverging_epoch is not None
@@ -347,9 +349,11 @@ def _diverges_at_hole(log: PartitionLog, response: FetchPartitionResponse) -> bo
     )
 
 
-def _read_error(log: PartitionLog, target: FetchTarget, error: KafkaError) -> ErrorCode:
+def _error_code_for_failed_read(
+    log: PartitionLog, target: FetchTarget, error: KafkaError
+) -> ErrorCode:
     """Return an error that clients retry, unless no replica has the damaged records."""
-    if not isinstance(error, DamagedRecords) or target.is_copy:
+    if not isinstance(error, DamagedRecords) or target.is_repair_fetch:
         return error.code
     is_lost = not log.awaits_copy and any(error.name in hole.files for hole in log.holes)
     return error.code if is_lost else ErrorCode.KAFKA_STORAGE_ERROR
@@ -393,7 +397,7 @@ def _report_divergence(
     if isinstance(leader, MetadataLeader):
         leader.report_divergence(offset, target.last_fetched_epoch, response)
         return True
-    if target.is_copy and target.last_fetched_epoch == END_EPOCH:
+    if target.is_repair_fetch and target.last_fetched_epoch == END_EPOCH:
         response.diverging_epoch = (log.last_epoch, log.log_end_offset)
         return True
     epoch, end = log.epochs.end_offset_for(target.last_fetched_epoch, log.log_end_offset)
@@ -413,7 +417,7 @@ def _redirect_to_replica(
 ) -> bool:
     """Name the follower that the consumer should read from, if there is one (KIP-392)."""
     assert target.rack is not None
-    preferred = replicas.read_replica(partition, target.rack, target.fetch_offset)
+    preferred = replicas.select_read_replica(partition, target.rack, target.fetch_offset)
     if preferred is None:
         return False
     response.preferred_read_replica = preferred

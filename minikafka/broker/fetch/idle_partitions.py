@@ -14,7 +14,7 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from minikafka.broker.fetch.fetch_sessions import TargetKey
-from minikafka.broker.fetch.fetch_targets import FetchTarget, watermark_response
+from minikafka.broker.fetch.fetch_targets import FetchTarget, caught_up_response
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -123,7 +123,7 @@ class IdlePartitions(Watcher):
             or partition.is_doubtful
         ):
             return None
-        response = watermark_response(partition, self._committed_only)
+        response = caught_up_response(partition, self._committed_only)
         # One object for all partitions of a topic, because comparing ids by value is slow.
         shared_id = None if topic_id is None else partition.topic_id
         idle = IdlePartition(topic, shared_id, request, partition, response)

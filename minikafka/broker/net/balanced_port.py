@@ -9,7 +9,7 @@ import asyncio
 import socket
 from collections.abc import Callable
 
-from minikafka.broker.net.forks import keep_from_forks
+from minikafka.broker.net.forks import close_sockets_in_forked_children
 from minikafka.broker.net.listening import BACKLOG, bind_sockets
 from minikafka.broker.net.socket_server import Server, stop_accepting
 
@@ -32,19 +32,21 @@ class BalancedPort:
         OSError: the host cannot be bound.
     """
 
-    def __init__(self, host: str, choose: Callable[[], Server | None], port: int = 0) -> None:
+    def __init__(
+        self, host: str, choose_server: Callable[[], Server | None], port: int = 0
+    ) -> None:
         loop = asyncio.get_running_loop()
         listeners = bind_sockets(host, port)
         for listener in listeners:
             listener.listen(BACKLOG)
         self.port: int = listeners[0].getsockname()[1]
-        self._choose = choose
+        self._choose = choose_server
         self._serving = [loop.create_task(self._serve(listener)) for listener in listeners]
 
     async def _serve(self, listener: socket.socket) -> asyncio.Server:
         loop = asyncio.get_running_loop()
         server = await loop.create_server(self._accept, sock=listener, backlog=BACKLOG)
-        keep_from_forks(server)
+        close_sockets_in_forked_children(server)
         return server
 
     def _accept(self) -> asyncio.BaseProtocol:

@@ -120,23 +120,23 @@ class Channel:
         """
         if self.links.is_frozen(self.source):
             self.links.deliver(
-                self.target, self.source, self._reset_after_thaw, self._incarnation
+                self.target, self.source, self._reset_if_same_incarnation, self._incarnation
             )
         else:
             self.reset("connection lost")
 
-    def _reset_after_thaw(self, incarnation: int) -> None:
+    def _reset_if_same_incarnation(self, incarnation: int) -> None:
         if incarnation == self._incarnation:
             self.reset("connection lost")
 
-    def reset(self, why: str) -> None:
+    def reset(self, reason: str) -> None:
         """Fail all pending requests; later ones use a new connection."""
         self._incarnation += 1
         failed = self._pending
         self._pending = deque()
         for pending in failed:
             if not pending.done:
-                pending.fail(ChannelClosed(f"channel to {self.target}: {why}"))
+                pending.fail(ChannelClosed(f"channel to {self.target}: {reason}"))
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         raise NotImplementedError
@@ -181,10 +181,10 @@ class MemoryChannel(Channel):
         links: LinkTable,
         time: TimeSource,
         timeout_ms: int,
-        find: Callable[[], ObjectHandler | None],
+        find_handler: Callable[[], ObjectHandler | None],
     ) -> None:
         super().__init__(source, target, links, time, timeout_ms)
-        self._find = find
+        self._find = find_handler
         self._client_id = f"broker-{source}"
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:

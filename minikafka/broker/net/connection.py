@@ -16,7 +16,7 @@ from struct import Struct
 from typing import Protocol, TypeAlias, cast
 
 from minikafka.broker.net.descriptors import ensure_spare_descriptors
-from minikafka.broker.net.frame_memory import new_memory
+from minikafka.broker.net.frame_memory import allocate_frame_buffer
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
 from minikafka.broker.net.turns import Turns
@@ -106,7 +106,7 @@ class Slot:
 
     def hang_up(self, reason: str = "") -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
-        self._connection.close_at(self, reason)
+        self._connection.close_after_earlier_responses(self, reason)
 
 
 class FrameHandler(Protocol):
@@ -140,12 +140,12 @@ class Connection(asyncio.BufferedProtocol):
     def __init__(
         self,
         handler: FrameHandler,
-        number: int,
+        connection_id: int,
         frame_bytes_max: int,
         turns: Turns,
         on_lost: Callable[[Connection], None],
     ) -> None:
-        self.number = number
+        self.number = connection_id
         self.peer_host = ""
         self.peer_port = 0
         self.client_id: str | None = None
@@ -179,7 +179,7 @@ class Connection(asyncio.BufferedProtocol):
         self._postponed: deque[Callable[[], None]] = deque()
 
     @property
-    def was_made(self) -> bool:
+    def was_established(self) -> bool:
         """True after the event loop has given the connection its transport."""
         return self._transport is not None
 
@@ -192,7 +192,7 @@ class Connection(asyncio.BufferedProtocol):
         return str(self._transport.get_extra_info("fault") or "")
 
     @property
-    def is_at_rest(self) -> bool:
+    def is_open_and_idle(self) -> bool:
         """True if the connection works, and each of its requests has a response."""
         return not (self.reason or self._mutes) and all(slot.done for slot in self._slots)
 
@@ -220,7 +220,7 @@ class Connection(asyncio.BufferedProtocol):
             self.on_made(self)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        self.check_dropped()
+        self.silence_if_idle_too_long()
         self._reason = self.reason or _describe_disconnect(exc)
         self.closed = True
         self._slots.clear()
@@ -322,12 +322,12 @@ class Connection(asyncio.BufferedProtocol):
         if self.idle is not None:
             self.idle.cancel()
 
-    def check_dropped(self) -> None:
+    def silence_if_idle_too_long(self) -> None:
         """Silence the connection if it was idle for longer than the network allows."""
         if self.idle is not None and not self.closed:
-            self.idle.check_dropped()
+            self.idle.silence_if_idle_too_long()
 
-    def close_at(self, slot: Slot, reason: str = "") -> None:
+    def close_after_earlier_responses(self, slot: Slot, reason: str = "") -> None:
         """Close the connection when all responses before this slot have been written."""
         self._last = slot
         self._reason_of_last = reason
@@ -338,7 +338,7 @@ class Connection(asyncio.BufferedProtocol):
         """Close the connection after the responses to all requests that have arrived."""
         slot = Slot(self)
         self._slots.append(slot)
-        self.close_at(slot, reason)
+        self.close_after_earlier_responses(slot, reason)
 
     def mute(self) -> None:
         """Handle no further request until `unmute`, as Kafka does while a request is under way.
@@ -348,7 +348,7 @@ class Connection(asyncio.BufferedProtocol):
         """
         self._mutes += 1
 
-    def when_unmuted(self, step: Callable[[], None]) -> None:
+    def call_when_unmuted(self, step: Callable[[], None]) -> None:
         """Call `step` now, or after `unmute`: for a request that a slow link has delayed."""
         if self._mutes or self._postponed:
             self._postponed.append(step)
@@ -496,7 +496,7 @@ class Connection(asyncio.BufferedProtocol):
 
     def _begin_large_frame(self, length: int, start: int, filled: int) -> None:
         """Receive a large frame directly into its own memory."""
-        self._large = new_memory(length)
+        self._large = allocate_frame_buffer(length)
         self._large_filled = filled - start
         self._large[: self._large_filled] = self._scratch[start:filled]
         self._consumed = self._filled = 0

@@ -83,7 +83,7 @@ class ConnectionLog:
         return sorted([*self._closed, *present], key=lambda record: record.id)
 
     def _build_record(self, connection: Connection, ending: str) -> ConnectionRecord:
-        connection.check_dropped()
+        connection.silence_if_idle_too_long()
         number, broker, listener, opened_ms = self._open[connection]
         reason = connection.reason or ending
         is_closed = bool(ending) or connection.closed

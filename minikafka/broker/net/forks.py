@@ -19,7 +19,7 @@ _ANY_HOST = ("0.0.0.0", "::")
 _servers: WeakSet[asyncio.Server] = WeakSet()
 
 
-def keep_from_forks(server: asyncio.Server) -> None:
+def close_sockets_in_forked_children(server: asyncio.Server) -> None:
     """Let each forked process drop the listeners and connections of a server, until it closes."""
     _servers.add(server)
 

@@ -12,7 +12,7 @@ MAPPED_BYTES_MIN = 128 * 1024
 """The least size of a frame with a mapping of its own. The rest of its last page is unused."""
 
 
-def new_memory(size: int) -> memoryview:
+def allocate_frame_buffer(size: int) -> memoryview:
     """Return writable memory; it is freed when its last view is gone.
 
     Raises:

@@ -56,7 +56,7 @@ class IdleWatch:
             self._silence(DropIdle.reason)
         self._active_s = now
 
-    def check_dropped(self) -> None:
+    def silence_if_idle_too_long(self) -> None:
         """Silence the connection if the network has dropped it meanwhile. No timer does that."""
         if self._time.time() - self._active_s > self._links.drop_idle_s:
             self._silence(DropIdle.reason)

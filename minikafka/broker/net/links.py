@@ -123,8 +123,8 @@ class LinkTable:
         self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
     ) -> None:
         """Cut every link from `a` to `b`, and also the way back unless `oneway`."""
-        others = sorted(self._expand_clients(b), key=str)
-        for source in sorted(self._expand_clients(a), key=str):
+        others = sorted(self._expand_client_endpoints(b), key=str)
+        for source in sorted(self._expand_client_endpoints(a), key=str):
             for target in others:
                 self._get_or_create_link(source, target).cut = True
                 if not oneway:
@@ -135,7 +135,11 @@ class LinkTable:
         latency = fault.latency
         jitter = fault.jitter
         bandwidth = fault.bandwidth
-        pairs = list(product(self._expand_clients(fault.a), self._expand_clients(fault.b)))
+        pairs = list(
+            product(
+                self._expand_client_endpoints(fault.a), self._expand_client_endpoints(fault.b)
+            )
+        )
         for pair in pairs if fault.oneway else (*pairs, *((to, of) for of, to in pairs)):
             link = self._get_or_create_link(*pair)
             if latency is not None:
@@ -201,7 +205,7 @@ class LinkTable:
         if len(self.clients) > CLIENTS_MAX:
             del self.clients[next(iter(self.clients))]
 
-    def _expand_clients(self, ends: Iterable[Endpoint]) -> list[Endpoint]:
+    def _expand_client_endpoints(self, ends: Iterable[Endpoint]) -> list[Endpoint]:
         given = list(ends)
         return [*given, *self.clients] if CLIENTS in given else given
 
@@ -221,14 +225,16 @@ class LinkTable:
                     self._schedule_delivery(source, target, link)
 
     def _schedule_delivery(self, source: Endpoint, target: Endpoint, link: _Link) -> None:
-        delay = self._next_delay(link)
+        delay = self._next_delay_s(link)
         link.in_flight += 1
         if delay:
-            self._turns.later(delay, self._deliver_oldest, source, target, link, link.round)
+            self._turns.later(
+                delay, self._deliver_oldest_data, source, target, link, link.round
+            )
         else:
-            self._turns.soon(self._deliver_oldest, source, target, link, link.round)
+            self._turns.soon(self._deliver_oldest_data, source, target, link, link.round)
 
-    def _next_delay(self, link: _Link) -> float:
+    def _next_delay_s(self, link: _Link) -> float:
         """Return the seconds until the next data that departs has arrived."""
         delay, greatest = link.latency
         if greatest != delay:
@@ -243,7 +249,7 @@ class LinkTable:
             delay += link.free_at - now
         return delay
 
-    def _deliver_oldest(
+    def _deliver_oldest_data(
         self, source: Endpoint, target: Endpoint, link: _Link, sent_in: int
     ) -> None:
         """Deliver the oldest data, whichever delay has ended: so jitter keeps the order."""

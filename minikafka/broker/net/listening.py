@@ -14,7 +14,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 
-from minikafka.broker.net.forks import keep_from_forks
+from minikafka.broker.net.forks import close_sockets_in_forked_children
 from minikafka.system import IS_WINDOWS
 
 BACKLOG = 1024
@@ -65,7 +65,7 @@ async def listen(
                 raise
             retries -= 1
         else:
-            keep_from_forks(server)
+            close_sockets_in_forked_children(server)
             return server
 
 

@@ -115,7 +115,7 @@ class Server:
         frame_bytes_max: int,
         turns: Turns,
         on_lost: Callable[[int], None] | None = None,
-        numbers: Iterator[int] | None = None,
+        connection_ids: Iterator[int] | None = None,
         protection: Protection | None = None,
         on_made: Callable[[Connection], None] | None = None,
     ) -> None:
@@ -129,7 +129,7 @@ class Server:
         self._refused: OSError | None = None
         self._stopped = False
         self._connections: dict[Connection, None] = {}
-        self._numbers = numbers or count(1)
+        self._numbers = connection_ids or count(1)
         self._all_gone: asyncio.Future[None] | None = None
         self._held = False
         self._drops_connects = False
@@ -216,14 +216,14 @@ class Server:
                 self.drop_connects()
 
     def drop_connects(self) -> None:
-        """Let connects get no answer until `answer_connects`."""
+        """Let connects get no answer until `stop_dropping_connects`."""
         self._drops_connects = True
         server = self._server
         is_open = server is not None and server.is_serving() and self._backlog is None
         if server is not None and is_open and FullBacklog.is_possible(server):
             self._backlog = FullBacklog(server)
 
-    def answer_connects(self) -> None:
+    def stop_dropping_connects(self) -> None:
         """End `drop_connects`."""
         self._drops_connects = False
         backlog = self._backlog
@@ -294,7 +294,7 @@ class Server:
     def _abort_all(self) -> None:
         for connection in list(self._connections):
             connection.abort()
-            if not connection.was_made:
+            if not connection.was_established:
                 # The loop has failed to set it up, and will never report its end.
                 self._on_connection_lost(connection)
 

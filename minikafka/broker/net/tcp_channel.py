@@ -8,7 +8,7 @@ from struct import Struct
 from typing import TypeAlias
 
 from minikafka.broker.net.channel import Channel, PendingRequest
-from minikafka.broker.net.frame_memory import new_memory
+from minikafka.broker.net.frame_memory import allocate_frame_buffer
 from minikafka.broker.net.links import LinkTable
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.wire.codec import decode_response, encode_request
@@ -51,7 +51,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._large: memoryview | None = None
         self._filled = 0
 
-    def reset(self, why: str) -> None:
+    def reset(self, reason: str) -> None:
         """Close the connection and fail all pending requests."""
         if self._transport is not None:
             self._transport.abort()
@@ -63,7 +63,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._by_correlation.clear()
         self._large = None
         self._filled = 0
-        super().reset(why)
+        super().reset(reason)
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         self._correlation_id = (self._correlation_id + 1) & 0x7FFFFFFF
@@ -157,7 +157,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             if end > filled:
                 if LENGTH.size + length > len(scratch):
                     # Receive the rest directly into the frame.
-                    self._large = new_memory(length)
+                    self._large = allocate_frame_buffer(length)
                     self._filled = filled - start
                     self._large[: self._filled] = scratch[start:filled]
                     return

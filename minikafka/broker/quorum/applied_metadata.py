@@ -48,7 +48,7 @@ class AppliedMetadata:
         prepare: called with a newer image and a part of its changes of partitions; returns False
             if the broker takes no roles yet.
         publish: called with each newly applied image, its changes, and those of them that
-            `prepare` did not get.
+            `apply_partition_changes` did not get.
         on_snapshot: called with each snapshot that this broker has written, and its image.
     """
 
@@ -56,7 +56,7 @@ class AppliedMetadata:
         self,
         services: BrokerServices,
         machine: QuorumMachine,
-        prepare: Callable[[MetadataImage, MetadataDelta], bool],
+        apply_partition_changes: Callable[[MetadataImage, MetadataDelta], bool],
         publish: Callable[[MetadataImage, MetadataDelta, MetadataDelta], None],
         on_snapshot: Callable[[SnapshotId, MetadataImage], None],
     ) -> None:
@@ -64,7 +64,7 @@ class AppliedMetadata:
         self._metadata = services.metadata
         self._machine = machine
         self._log = machine.log
-        self._prepare = prepare
+        self._apply_partition_changes = apply_partition_changes
         self._publish = publish
         self._later = services.turns.later
         self._timer: Timer | None = None
@@ -83,13 +83,13 @@ class AppliedMetadata:
     def on_committed(self) -> None:
         """Apply the newly committed records, now or after the delay."""
         if self._delay_s:
-            timer = self._later(self._delay_s, self._end_delay)
+            timer = self._later(self._delay_s, self._on_metadata_delay_elapsed)
             self._delayed.append((self._committed, timer))
             self._metadata.changed.wake()  # the controller answers at the commit
         self._committed = self._log.high_watermark
         self.apply_committed()
 
-    def _end_delay(self) -> None:
+    def _on_metadata_delay_elapsed(self) -> None:
         self._delayed.popleft()
         self.apply_committed()
 
@@ -115,12 +115,14 @@ class AppliedMetadata:
         image, delta = self._metadata.image.apply(records, end, epoch)
         # A topic may have been created again with the same name.
         removed = MetadataDelta(topics_removed=delta.topics_removed)
-        if len(delta.partitions_changed) < LARGE_CHANGE or not self._prepare(image, removed):
+        if len(delta.partitions_changed) < LARGE_CHANGE or not self._apply_partition_changes(
+            image, removed
+        ):
             self._install_image(image, delta, delta)
             self._snapshots.maybe_write_snapshot(image, size, timestamp_ms)
             return
         parts, rest = _split_delta(delta)
-        self._rest.extend(partial(self._prepare, image, part) for part in parts)
+        self._rest.extend(partial(self._apply_partition_changes, image, part) for part in parts)
         self._rest.append(partial(self._install_image, image, delta, rest))
         self._rest.append(
             partial(self._snapshots.maybe_write_snapshot, image, size, timestamp_ms)
@@ -166,10 +168,10 @@ class AppliedMetadata:
         self._install_image(image, delta, delta)
 
     def _install_image(
-        self, image: MetadataImage, delta: MetadataDelta, rest: MetadataDelta
+        self, image: MetadataImage, delta: MetadataDelta, unapplied_delta: MetadataDelta
     ) -> None:
         self._metadata.image = image
-        self._publish(image, delta, rest)
+        self._publish(image, delta, unapplied_delta)
 
 
 def _split_delta(delta: MetadataDelta) -> tuple[list[MetadataDelta], MetadataDelta]:
@@ -227,12 +229,12 @@ class SnapshotKeeper:
             self._machine.clean(
                 self._retention_bytes, self._retention_ms, self._clock.wall_ms()
             )
-        elif self._is_log_long(image):
+        elif self._is_log_much_larger_than_snapshot(image):
             # The records since the previous snapshot stay, for followers that are a little behind.
             self._machine.clean(0, -1, self._clock.wall_ms())
             self._write(image, timestamp_ms)
 
-    def _is_log_long(self, image: MetadataImage) -> bool:
+    def _is_log_much_larger_than_snapshot(self, image: MetadataImage) -> bool:
         """Return True if the log has many more records than a new snapshot would have.
 
         DIVERGENCE(short-metadata-log): the log is in memory, where each fault would add to it.
@@ -299,9 +301,9 @@ class MetadataPublisher:
         if self.begun:
             self._apply(image, delta)
         else:
-            self.maybe_begin(image)
+            self.start_if_registered(image)
 
-    def maybe_begin(self, image: MetadataImage) -> None:
+    def start_if_registered(self, image: MetadataImage) -> None:
         """Start publishing if `image` contains the registration.
 
         The record and the response of the registration may come in either order; call this

@@ -68,7 +68,7 @@ class QuorumDriver:
         broker_epoch: returns the epoch of this broker's registration, -1 before there is one.
         prepare: called with a newer image and a part of its changes; see `AppliedMetadata`.
         publish: called with each newly applied image, its changes, and those of them that
-            `prepare` did not get.
+            `apply_partition_changes` did not get.
         on_led: called with the partition of the metadata log when this broker becomes the
             leader.
         on_snapshot: called with each snapshot that this broker has written, and its image.
@@ -87,7 +87,7 @@ class QuorumDriver:
         machine: QuorumMachine,
         *,
         broker_epoch: Callable[[], int],
-        prepare: Callable[[MetadataImage, MetadataDelta], bool],
+        apply_partition_changes: Callable[[MetadataImage, MetadataDelta], bool],
         publish: Callable[[MetadataImage, MetadataDelta, MetadataDelta], None],
         on_led: Callable[[Partition], None],
         on_snapshot: Callable[[SnapshotId, MetadataImage], None],
@@ -101,7 +101,9 @@ class QuorumDriver:
         self.partition = Partition(
             METADATA_PARTITION, CLUSTER_METADATA_TOPIC_ID, self._log, internal=True
         )
-        self._applied = AppliedMetadata(services, machine, prepare, publish, on_snapshot)
+        self._applied = AppliedMetadata(
+            services, machine, apply_partition_changes, publish, on_snapshot
+        )
         self._sender = QuorumSender(services, machine, self.execute_effects)
         self._fetcher = QuorumFetcher(services, machine, broker_epoch, self.execute_effects)
         self._effects_scheduled = False
@@ -426,7 +428,7 @@ def open_quorum_machine(
         log,
         SnapshotStore(storage, name),
         QuorumStateStore(storage, name),
-        timing=_timing(config),
+        timing=_quorum_timing_from_config(config),
         draw=seeds.generator("election").randrange,
     )
 
@@ -440,7 +442,7 @@ def _log_config(config: BrokerConfig) -> LogConfig:
     return LogConfig.resolve(config, {name: str(value) for name, value in own.items()})
 
 
-def _timing(config: BrokerConfig) -> Timing:
+def _quorum_timing_from_config(config: BrokerConfig) -> Timing:
     # Voters in one process would time out at the same instant and split the vote every other
     # time. Separate machines are a few milliseconds apart by themselves.
     stagger_ms = config.node_id % 5 * 10

@@ -16,7 +16,7 @@ from typing import Any
 from minikafka.broker.net.channel import Channel, ChannelClosed
 from minikafka.broker.quorum.quorum_messages import (
     FETCH_SNAPSHOT_VERSION,
-    fetch_snapshot_request,
+    build_fetch_snapshot_request,
     parse_snapshot_chunk,
 )
 from minikafka.broker.replicas.received_batches import received_batches
@@ -131,16 +131,16 @@ class QuorumFetcher:
             topics=[FetchTopic(CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, [partition])],
             cluster_id=services.cluster_id,
         )
-        number = self._number
+        request_number = self._number
         answer = self._channel(target).request(ApiKey.FETCH, FETCH_VERSION, request)
-        answer.on_done(lambda done: self._on_fetched(number, done))
+        answer.on_done(lambda done: self._on_fetched(request_number, done))
 
     def _fetch_snapshot_chunk(self, snapshot: SnapshotId, data: bytearray) -> None:
         """Fetch the piece of a snapshot that follows `data`."""
         assert self._target is not None
         machine = self._machine
         target, epoch = self._target
-        request = fetch_snapshot_request(
+        request = build_fetch_snapshot_request(
             self._services.cluster_id,
             (machine.node_id, machine.directory_id),
             epoch,
@@ -148,11 +148,13 @@ class QuorumFetcher:
             len(data),
             self._piece_bytes,
         )
-        number = self._number
+        request_number = self._number
         answer = self._channel(target).request(
             ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT_VERSION, request
         )
-        answer.on_done(lambda done: self._on_snapshot_chunk(number, snapshot, data, done))
+        answer.on_done(
+            lambda done: self._on_snapshot_chunk(request_number, snapshot, data, done)
+        )
 
     def _channel(self, target: BrokerId) -> Channel:
         timeout_ms = self._services.config.controller_quorum_request_timeout_ms
@@ -170,8 +172,8 @@ class QuorumFetcher:
 
     # --- responses ---
 
-    def _on_fetched(self, number: int, done: Deferred[Any]) -> None:
-        if number != self._number or self._target is None:
+    def _on_fetched(self, request_number: int, done: Deferred[Any]) -> None:
+        if request_number != self._number or self._target is None:
             return
         try:
             fetched = done.result().topics[0].partitions[0]
@@ -231,9 +233,9 @@ class QuorumFetcher:
         self._execute_effects(effects)
 
     def _on_snapshot_chunk(
-        self, number: int, snapshot: SnapshotId, data: bytearray, done: Deferred[Any]
+        self, request_number: int, snapshot: SnapshotId, data: bytearray, done: Deferred[Any]
     ) -> None:
-        if number != self._number or self._target is None:
+        if request_number != self._number or self._target is None:
             return
         try:
             piece = parse_snapshot_chunk(done.result())
@@ -243,7 +245,7 @@ class QuorumFetcher:
             return
         self._reset_fetch_timeout(self._target[1])
         data += piece.unaligned_records or b""
-        if number != self._number:
+        if request_number != self._number:
             return
         if len(data) < piece.size and piece.unaligned_records:
             self._fetch_snapshot_chunk(snapshot, data)

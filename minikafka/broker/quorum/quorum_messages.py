@@ -83,7 +83,9 @@ def parse_vote_response(response: Any) -> VoteAnswer:
     return VoteAnswer(partition.leader_epoch, partition.leader_id, bool(partition.vote_granted))
 
 
-def begin_epoch_request(cluster_id: str, voter: Voter, leader: BrokerId, epoch: int) -> Any:
+def build_begin_epoch_request(
+    cluster_id: str, voter: Voter, leader: BrokerId, epoch: int
+) -> Any:
     """Return the BeginQuorumEpoch request for one voter."""
     partition = {
         "partition_index": _PARTITION,
@@ -100,7 +102,7 @@ def begin_epoch_request(cluster_id: str, voter: Voter, leader: BrokerId, epoch: 
     return build_request(ApiKey.BEGIN_QUORUM_EPOCH, BEGIN_EPOCH_VERSION, shape)
 
 
-def end_epoch_request(
+def build_end_epoch_request(
     cluster_id: str, leader: BrokerId, epoch: int, preferred: Sequence[Voter]
 ) -> Any:
     """Return the EndQuorumEpoch request, which is the same for every voter."""
@@ -121,7 +123,7 @@ def end_epoch_request(
     return build_request(ApiKey.END_QUORUM_EPOCH, END_EPOCH_VERSION, shape)
 
 
-def fetch_snapshot_request(
+def build_fetch_snapshot_request(
     cluster_id: str,
     replica: ReplicaKey,
     epoch: int,
@@ -162,7 +164,7 @@ def leader_in_response(response: Any) -> tuple[BrokerId, int]:
     return partition.leader_id, partition.leader_epoch
 
 
-def only_partition(message: Any) -> Any:
+def extract_metadata_partition(message: Any) -> Any:
     """Return the partition of the metadata log in a request or response.
 
     Raises:
@@ -180,7 +182,7 @@ def only_partition(message: Any) -> Any:
 def _partition_or_raise(response: Any) -> Any:
     """Return the partition in a response; raise the KafkaError in it, except FENCED_LEADER_EPOCH."""
     _raise_if_error(response)
-    partition = only_partition(response)
+    partition = extract_metadata_partition(response)
     if partition.error_code.value != ErrorCode.FENCED_LEADER_EPOCH:
         _raise_if_error(partition)
     return partition
@@ -211,7 +213,7 @@ def is_addressed_to_voter(
     return voter_id == NO_LEADER or Voter(voter_id, directory_id).is_same(*own)
 
 
-def quorum_response(
+def build_quorum_response(
     epoch: int, leader: BrokerId = NO_LEADER, error: ErrorCode = ErrorCode.NONE, **more: object
 ) -> Shape:
     """Return the shape of a response of the quorum: the leader, its epoch, and `more`."""

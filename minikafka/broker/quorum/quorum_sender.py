@@ -58,12 +58,16 @@ class QuorumSender:
             answer.on_done(lambda done: self._on_vote_response(effect, done))
             return
         if isinstance(effect, SendBeginEpoch):
-            request = messages.begin_epoch_request(cluster_id, voter, own_id, effect.epoch)
+            request = messages.build_begin_epoch_request(
+                cluster_id, voter, own_id, effect.epoch
+            )
             key = ApiKey.BEGIN_QUORUM_EPOCH
             version = messages.BEGIN_EPOCH_VERSION
         else:
             preferred = [self._voter(voter_id) for voter_id in effect.preferred]
-            request = messages.end_epoch_request(cluster_id, own_id, effect.epoch, preferred)
+            request = messages.build_end_epoch_request(
+                cluster_id, own_id, effect.epoch, preferred
+            )
             key = ApiKey.END_QUORUM_EPOCH
             version = messages.END_EPOCH_VERSION
         self._under_way += 1

@@ -17,7 +17,11 @@ from typing import NamedTuple
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.broker.replicas.hole_copy import fetch_copies, fetch_copy, other_replicas
+from minikafka.broker.replicas.hole_copy import (
+    fetch_partition_from_replica,
+    fetch_partitions_from_replica,
+    other_replicas,
+)
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
@@ -69,7 +73,7 @@ class BestCopies:
             for first in range(0, len(elected), _PARTITIONS_AT_ONCE):
                 await self._try_to_lead(elected[first : first + _PARTITIONS_AT_ONCE])
             if not self._is_in_grace_period:
-                self._report_waiting(doubtful)
+                self._log_awaited_brokers(doubtful)
             await self._wait_for_metadata(offset)
 
     async def _wait_for_metadata(self, offset: Offset) -> None:
@@ -98,9 +102,11 @@ class BestCopies:
                 self._is_in_grace_period or (partition.is_last_resort and not allows_loss)
             ):
                 self._awaited[partition] = silent
-            elif await self._copy_best(partition, copies) and self._is_elected(partition):
-                self._replicas.trust(partition)
-                self._replicas.on_copied(partition)
+            elif await self._copy_best_replica_log(partition, copies) and self._is_elected(
+                partition
+            ):
+                self._replicas.mark_log_trusted(partition)
+                self._replicas.on_damaged_records_copied(partition)
         self._on_change()
 
     async def _query_replicas(
@@ -115,7 +121,7 @@ class BestCopies:
                 hosted.setdefault(broker_id, []).append(partition)
         for broker_id, broker_partitions in hosted.items():
             try:
-                responses = await fetch_copies(
+                responses = await fetch_partitions_from_replica(
                     self._services, broker_partitions, broker_id, 0, END_EPOCH
                 )
             except (ChannelClosed, KafkaError):
@@ -126,7 +132,9 @@ class BestCopies:
                     copies[partition][broker_id] = copy
         return copies
 
-    async def _copy_best(self, partition: Partition, copies: Mapping[BrokerId, _Copy]) -> bool:
+    async def _copy_best_replica_log(
+        self, partition: Partition, copies: Mapping[BrokerId, _Copy]
+    ) -> bool:
         """Copy the best log, and the next one if that is damaged; return False after a failure."""
         log = partition.log
         # A log whose records have all expired has no epoch, but is newer than one that ends earlier.
@@ -150,7 +158,9 @@ class BestCopies:
         follower = PartitionFollower(log, leader_id=source, leader_epoch=copy.last_epoch)
         while True:
             before = log.log_end_offset, log.last_epoch
-            fetched = await fetch_copy(self._services, partition, source, *before)
+            fetched = await fetch_partition_from_replica(
+                self._services, partition, source, *before
+            )
             # The controller may have elected another leader during the fetch.
             if not self._is_elected(partition):
                 raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
@@ -166,11 +176,11 @@ class BestCopies:
             if (log.log_end_offset, log.last_epoch) == before:
                 return
 
-    def _report_waiting(self, doubtful: Sequence[Partition]) -> None:
+    def _log_awaited_brokers(self, doubtful_partitions: Sequence[Partition]) -> None:
         """Print one line for each set of brokers that partitions wait for."""
         image = self._services.metadata.image
         names: dict[tuple[BrokerId, ...], list[str]] = {}
-        for partition in doubtful:
+        for partition in doubtful_partitions:
             awaited = self._awaited.get(partition, ())
             state = image.partition(partition.topic_partition)
             if state is not None and not state.has_leader:

@@ -33,7 +33,7 @@ from minikafka.core.wire.versions import ApiKey
 _NOT_THERE = (ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.CORRUPT_MESSAGE)
 
 
-def copy_file(log_name: str) -> str:
+def staging_file_name(log_name: str) -> str:
     """Return the name of the file in which copied batches wait."""
     return f"{log_name}/replica.copy"
 
@@ -48,7 +48,7 @@ def other_replicas(services: BrokerServices, partition: Partition) -> list[Broke
     ]
 
 
-async def fetch_copy(
+async def fetch_partition_from_replica(
     services: BrokerServices,
     partition: Partition,
     broker_id: BrokerId,
@@ -60,13 +60,15 @@ async def fetch_copy(
     Raises:
         ChannelClosed, KafkaError: the broker is down or has not responded, or the log is deleted.
     """
-    responses = await fetch_copies(services, [partition], broker_id, offset, last_epoch)
+    responses = await fetch_partitions_from_replica(
+        services, [partition], broker_id, offset, last_epoch
+    )
     if partition.deleted or partition not in responses:
         raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
     return responses[partition]
 
 
-async def fetch_copies(
+async def fetch_partitions_from_replica(
     services: BrokerServices,
     partitions: Sequence[Partition],
     broker_id: BrokerId,
@@ -116,7 +118,7 @@ class HoleCopy:
         self._partition = partition
         self._log = partition.log
         self._hole = hole
-        self._file = copy_file(self._log.name)
+        self._file = staging_file_name(self._log.name)
         self.start = self.end = max(hole.start, self._log.log_start_offset)
         self.other_start: Offset | None = None
         self._next = self._first = self.start
@@ -131,7 +133,9 @@ class HoleCopy:
         self._storage.delete(self._file)  # left by an attempt that failed
         is_more = True
         while is_more:
-            fetched = await fetch_copy(self._services, self._partition, broker_id, self._next)
+            fetched = await fetch_partition_from_replica(
+                self._services, self._partition, broker_id, self._next
+            )
             if self._hole not in self._log.holes:
                 raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED, "the hole has changed")
             if fetched.error_code and fetched.error_code not in _NOT_THERE:
@@ -141,7 +145,7 @@ class HoleCopy:
             batches = received_batches(fetched)
             is_more = bool(batches) and all(map(self._add_batch, batches))
         if self.end > self.start:
-            self._fill()
+            self._fill_hole_in_log()
         self._storage.delete(self._file)
 
     def _add_batch(self, batch: Batch) -> bool:
@@ -180,7 +184,7 @@ class HoleCopy:
         start = b"".join(self._storage.read(*location, ATTRIBUTES_POSITION))
         return start == batch.view[:ATTRIBUTES_POSITION]
 
-    def _fill(self) -> None:
+    def _fill_hole_in_log(self) -> None:
         log = self._log
         end = self.end
         if self._gaps_below:

@@ -71,7 +71,7 @@ class LogCleaner:
                     # Followers need the new log start to delete these records, too.
                     partition.wake_all()
 
-    def before_advance(self) -> None:
+    def before_clock_advance(self) -> None:
         """Remember which records are older than the advance of the clock that begins now.
 
         The clocks of producers do not change. So their new records would look as old as all
@@ -132,7 +132,7 @@ class LogCleaner:
             log.roll()
         done = False
         while not done and not log.holes:
-            done = await self._compact(log, _backlog(log, self._clock.wall_ms()))
+            done = await self._compact(log, _compaction_backlog(log, self._clock.wall_ms()))
 
     def _find_dirtiest(self) -> tuple[PartitionLog, Backlog] | None:
         """Return the log with the highest dirty ratio, or None if no log is due."""
@@ -145,7 +145,7 @@ class LogCleaner:
             # Damaged or unverified files must not decide which records are removed.
             if log.holes or log.unverified_below:
                 continue
-            pending = _backlog(log, now_timestamp_ms)
+            pending = _compaction_backlog(log, now_timestamp_ms)
             if pending.is_due(log.config.min_cleanable_dirty_ratio):
                 due.append((log, pending))
         return max(due, key=lambda candidate: candidate[1].ratio, default=None)
@@ -184,7 +184,7 @@ class LogCleaner:
         return log.compacted_to >= compaction.end
 
 
-def _backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
+def _compaction_backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
     from minikafka.core.log.compaction import backlog  # most clusters have no compacted topic
 
     return backlog(log, now_timestamp_ms)

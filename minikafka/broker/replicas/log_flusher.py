@@ -29,7 +29,7 @@ class LogFlusher:
         # For each log: the offset and the time of its last flush.
         self._flushed: dict[PartitionLog, tuple[Offset, int]] = {}
 
-    def flush_due(self) -> None:
+    def flush_due_logs(self) -> None:
         """Flush each log that has new records and was not flushed for `flush.ms`."""
         now_ms = self._clock.monotonic_ms()
         since_ms = now_ms if self._new_since_ms is None else self._new_since_ms

@@ -16,7 +16,7 @@ from functools import partial
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.best_copy import BestCopies
-from minikafka.broker.replicas.hole_copy import HoleCopy, copy_file, other_replicas
+from minikafka.broker.replicas.hole_copy import HoleCopy, other_replicas, staging_file_name
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -70,7 +70,7 @@ class LogRepair:
         if partition.log.unverified_below and partition not in self._unverified:
             self._unverified[partition] = None
             if len(self._unverified) == 1:
-                self._start_task("log verification", self._verify_all)
+                self._start_task("log verification", self._verify_all_logs)
         if partition.log.holes and partition not in self._healing:
             self._healing[partition] = None
             self._start_task("log repair", partial(self._fill_holes, partition))
@@ -90,16 +90,16 @@ class LogRepair:
                     "log repair", partial(self._repair_segment, partition, segment)
                 )
 
-    def _start_task(self, what: str, work: Callable[[], Awaitable[None]]) -> None:
+    def _start_task(self, task_name: str, work: Callable[[], Awaitable[None]]) -> None:
         async def run_until_disk_fails() -> None:
             try:
                 await work()
             except KafkaError as error:
                 if error.code != ErrorCode.KAFKA_STORAGE_ERROR:
                     raise
-                logger.debug("the %s ends, because the broker halts: %s", what, error)
+                logger.debug("the %s ends, because the broker halts: %s", task_name, error)
 
-        self._services.work.run_until_stopped(what, run_until_disk_fails())
+        self._services.work.run_until_stopped(task_name, run_until_disk_fails())
 
     async def _repair_segment(self, partition: Partition, segment: Segment) -> None:
         if not partition.deleted:
@@ -111,17 +111,17 @@ class LogRepair:
         if partition.log.holes:
             self.watch(partition)
         else:
-            self._replicas.on_copied(partition)  # only an index was wrong
+            self._replicas.on_damaged_records_copied(partition)  # only an index was wrong
 
-    async def _verify_all(self) -> None:
+    async def _verify_all_logs(self) -> None:
         await self._services.purgatory.pause(VERIFY_AFTER_MS)
         while self._unverified:
             partition = next(iter(self._unverified))
             if not partition.deleted:
-                await self._verify(partition)
+                await self._verify_log(partition)
             del self._unverified[partition]
 
-    async def _verify(self, partition: Partition) -> None:
+    async def _verify_log(self, partition: Partition) -> None:
         cost = 0
         for size in verify_and_repair(partition.log):
             cost += size + _BATCH_BYTES
@@ -141,34 +141,38 @@ class LogRepair:
         reported: dict[tuple[Hole, bool], None] = {}
         while log.holes and not partition.deleted:
             holes = log.holes
-            silent = [await self._copy_from_replicas(partition, hole) for hole in holes]
+            silent_brokers = [await self._copy_from_replicas(partition, hole) for hole in holes]
             if partition.deleted or log.holes != holes:
                 continue
             # The records count as lost only after every other replica has responded.
-            log.awaits_copy = any(silent)
-            if partition.is_held and self._has_leader_responded(partition, silent):
-                self._replicas.on_copied(partition)
+            log.awaits_copy = any(silent_brokers)
+            if partition.is_held and self._has_leader_responded(partition, silent_brokers):
+                self._replicas.on_damaged_records_copied(partition)
             has_leader = self._leader(partition) != NO_LEADER
-            for hole, brokers in zip(holes, silent, strict=True):
+            for hole, brokers in zip(holes, silent_brokers, strict=True):
                 is_due = (has_leader and not brokers) or clock.steady_ms() >= patient_until_ms
                 if is_due and (hole, not brokers) not in reported:
                     reported[hole, not brokers] = None
                     _log_unrepaired_hole(log.name, hole, brokers)
-            pause_ms = _LOST_ASK_AGAIN_MS if has_leader and not any(silent) else _ASK_AGAIN_MS
+            pause_ms = (
+                _LOST_ASK_AGAIN_MS if has_leader and not any(silent_brokers) else _ASK_AGAIN_MS
+            )
             await self._services.purgatory.pause(pause_ms)
         del self._healing[partition]
         if not partition.deleted:
-            self._storage.delete(copy_file(log.name))
-            self._replicas.on_copied(partition)
+            self._storage.delete(staging_file_name(log.name))
+            self._replicas.on_damaged_records_copied(partition)
             self._on_change()
 
     async def _choose_best_copies(self) -> None:
         await BestCopies(self._services, self._replicas, self._on_change).run()
         self._is_comparing = False
 
-    def _has_leader_responded(self, partition: Partition, silent: list[list[BrokerId]]) -> bool:
+    def _has_leader_responded(
+        self, partition: Partition, silent_brokers: list[list[BrokerId]]
+    ) -> bool:
         leader = self._leader(partition)
-        return leader != NO_LEADER and all(leader not in brokers for brokers in silent)
+        return leader != NO_LEADER and all(leader not in brokers for brokers in silent_brokers)
 
     def _leader(self, partition: Partition) -> BrokerId:
         state = self._services.metadata.image.partition(partition.topic_partition)
@@ -178,7 +182,7 @@ class LogRepair:
         """Ask each replica for a hole's records; return the brokers that have not responded."""
         leader = self._leader(partition)
         others = other_replicas(self._services, partition)
-        silent = []
+        silent_brokers = []
         starts = []
         # Ask the leader first, because this log has to agree with the leader's.
         for broker_id in sorted(others, key=lambda replica: replica != leader):
@@ -186,15 +190,15 @@ class LogRepair:
                 return others
             copy = await self._copy_from_replica(partition, hole, broker_id)
             if copy is None:
-                silent.append(broker_id)
+                silent_brokers.append(broker_id)
             elif copy.other_start is not None and copy.end == copy.start:
                 starts.append(copy.other_start)
                 if broker_id == leader:  # the leader has deleted these records
-                    self._skip_lost_start(partition, hole, copy.other_start)
+                    self._advance_log_start_past_hole(partition, hole, copy.other_start)
         is_missing = not any(map(self._storage.size, hole.files))
-        if is_missing and not silent and partition.leader is not None:
-            self._skip_lost_start(partition, hole, min(starts, default=hole.end))
-        return silent
+        if is_missing and not silent_brokers and partition.leader is not None:
+            self._advance_log_start_past_hole(partition, hole, min(starts, default=hole.end))
+        return silent_brokers
 
     async def _copy_from_replica(
         self, partition: Partition, hole: Hole, broker_id: BrokerId
@@ -218,7 +222,9 @@ class LogRepair:
             )
         return copy
 
-    def _skip_lost_start(self, partition: Partition, hole: Hole, offset: Offset) -> None:
+    def _advance_log_start_past_hole(
+        self, partition: Partition, hole: Hole, offset: Offset
+    ) -> None:
         """Start a log later if its first records are gone, as Kafka does."""
         log = partition.log
         offset = min(offset, hole.end)
@@ -234,14 +240,16 @@ class LogRepair:
             partition.wake_all()
 
 
-def _log_unrepaired_hole(log_name: str, hole: Hole, silent: list[BrokerId]) -> None:
-    brokers = ", ".join(map(str, silent))
+def _log_unrepaired_hole(log_name: str, hole: Hole, silent_brokers: list[BrokerId]) -> None:
+    brokers = ", ".join(map(str, silent_brokers))
     logger.warning(
         "%s lacks the %s, and %s. Consumers, followers and coordinators stop there. To go on "
         "without these records, stop this broker, and delete their damaged bytes in its data "
         "directory: %s",
         log_name,
         hole,
-        f"waits for a copy from broker {brokers}" if silent else "no replica has a copy",
+        f"waits for a copy from broker {brokers}"
+        if silent_brokers
+        else "no replica has a copy",
         delete_command(hole.files),
     )

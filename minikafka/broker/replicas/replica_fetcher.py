@@ -57,8 +57,8 @@ class FetcherManager:
         make: returns a fetcher for a leader.
     """
 
-    def __init__(self, make: Callable[[BrokerId], ReplicaFetcher]) -> None:
-        self._make = make
+    def __init__(self, create_fetcher: Callable[[BrokerId], ReplicaFetcher]) -> None:
+        self._make = create_fetcher
         self._fetchers: dict[BrokerId, ReplicaFetcher] = {}
         self._following: dict[TopicPartition, PartitionFollower] = {}
 
@@ -88,7 +88,7 @@ class FetcherManager:
         self._following.clear()
 
 
-class Followed:
+class FollowedPartition:
     """One partition of a fetcher.
 
     Attributes:
@@ -104,7 +104,7 @@ class Followed:
 
 
 def _topics_to_fetch(
-    followed: Mapping[tuple[str, int], Followed],
+    followed: Mapping[tuple[str, int], FollowedPartition],
     names: Iterable[TopicPartition],
     max_bytes: int,
 ) -> list[FetchTopic]:
@@ -193,7 +193,7 @@ class ReplicaFetcher:
         self._on_change = on_change
         self._quota = ReplicationQuota() if quota is None else quota
         self._now_ms = now_ms
-        self._followed: dict[tuple[str, int], Followed] = {}
+        self._followed: dict[tuple[str, int], FollowedPartition] = {}
         self._names: dict[TopicId, str] = {}
         self._changed: dict[TopicPartition, None] = {}
         # By topic id: the session may drop an old topic and add a new one of the same name.
@@ -219,13 +219,13 @@ class ReplicaFetcher:
         self._cancel_retry(name)
         self._forgotten.pop((partition.topic_id, name.partition), None)
         self._names[partition.topic_id] = name.topic
-        self._followed[name] = Followed(partition, self._sent + 1)
+        self._followed[name] = FollowedPartition(partition, self._sent + 1)
         quota = self._quota
         if quota.active and quota.is_throttled(*name) and quota.is_exceeded(self._now_ms()):
             self._back_off(partition)
             return
         self._changed[name] = None
-        self._send_soon()
+        self._schedule_fetch()
 
     def remove(self, topic_partition: TopicPartition) -> None:
         """Stop following a partition."""
@@ -235,7 +235,7 @@ class ReplicaFetcher:
         self._stops.pop(topic_partition, None)
         if followed is not None:
             self._remove_from_session(followed.partition)
-            self._send_soon()
+            self._schedule_fetch()
         if len(self._names) > 2 * len(self._followed):  # most belong to deleted topics
             self._names = {
                 other.partition.topic_id: topic for (topic, _), other in self._followed.items()
@@ -257,13 +257,13 @@ class ReplicaFetcher:
 
     # requests
 
-    def _send_soon(self) -> None:
+    def _schedule_fetch(self) -> None:
         """Send one request for all partitions that one metadata change adds."""
         if not self._send_scheduled and not self._closed:
             self._send_scheduled = True
-            self._turns.soon(self._scheduled_send)
+            self._turns.soon(self._send_scheduled_fetch)
 
-    def _scheduled_send(self) -> None:
+    def _send_scheduled_fetch(self) -> None:
         self._send_scheduled = False
         if self._closed or self._restart is not None:
             return
@@ -274,9 +274,9 @@ class ReplicaFetcher:
             and self._in_flight < IN_FLIGHT_MAX
             and (self._changed or self._forgotten)
         ):
-            self._send()
+            self._send_fetch()
 
-    def _send(self) -> None:
+    def _send_fetch(self) -> None:
         full = self._session_id == 0
         topics = _topics_to_fetch(
             self._followed,
@@ -308,9 +308,9 @@ class ReplicaFetcher:
         self._session_epoch = next_epoch(self._session_epoch)
         self._sent += 1
         self._in_flight += 1
-        number = self._sent
+        request_number = self._sent
         answer = self._channel.request(ApiKey.FETCH, FETCH_VERSION, request)
-        answer.on_done(lambda done: self._on_response(number, done))
+        answer.on_done(lambda done: self._on_response(request_number, done))
 
     def _fetchable_partitions(self) -> list[TopicPartition]:
         names = [followed.partition.topic_partition for followed in self._followed.values()]
@@ -318,7 +318,7 @@ class ReplicaFetcher:
 
     # responses
 
-    def _on_response(self, number: int, done: Deferred[Any]) -> None:
+    def _on_response(self, request_number: int, done: Deferred[Any]) -> None:
         self._in_flight -= 1
         if self._closed:
             return
@@ -338,11 +338,11 @@ class ReplicaFetcher:
         if not response.session_id:
             self._session_epoch = 0
         self._session_id = response.session_id
-        if response.topics and self._apply_response(response, number):
+        if response.topics and self._apply_response(response, request_number):
             self._on_change()
-        self._scheduled_send()
+        self._send_scheduled_fetch()
 
-    def _apply_response(self, response: FetchResponse, number: int) -> bool:
+    def _apply_response(self, response: FetchResponse, request_number: int) -> bool:
         """Apply a response; return whether it brought anything new."""
         changed = False
         for topic in response.topics:
@@ -356,14 +356,14 @@ class ReplicaFetcher:
                     and _is_stale_topic_id(followed.partition, topic.topic_id)
                 ):
                     continue
-                if number < followed.valid_from:
-                    self._refetch_all(followed)
+                if request_number < followed.valid_from:
+                    self._refetch_ignored_response(followed)
                 elif self._apply_partition_response(followed, fetched):
                     changed = True
         return changed
 
     def _apply_partition_response(
-        self, followed: Followed, fetched: FetchPartitionResponse
+        self, followed: FollowedPartition, fetched: FetchPartitionResponse
     ) -> bool:
         """Apply one partition of a response; return whether it brought anything new."""
         partition = followed.partition
@@ -415,19 +415,22 @@ class ReplicaFetcher:
         return partition.log.log_end_offset < high_watermark and quota.is_exceeded(now_ms)
 
     def _handle_error_or_divergence(
-        self, followed: Followed, follower: PartitionFollower, fetched: FetchPartitionResponse
+        self,
+        followed: FollowedPartition,
+        follower: PartitionFollower,
+        fetched: FetchPartitionResponse,
     ) -> None:
         """Truncate and fetch again if the logs differ; back off after any other error."""
         if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
             follower.on_divergence(*fetched.diverging_epoch)
             followed.partition.records_lost += max(0, committed - follower.log.high_watermark)
-            self._refetch(followed)
+            self._refetch_from_log_end(followed)
             return
         if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
             fetched.log_start_offset
         ):
-            self._refetch(followed)
+            self._refetch_from_log_end(followed)
             return
         logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
         if fetched.error_code in _UNREADABLE:
@@ -461,12 +464,12 @@ class ReplicaFetcher:
             self._config.replica_fetch_backoff_ms / 1000, self._retry, name
         )
 
-    def _refetch(self, followed: Followed) -> None:
+    def _refetch_from_log_end(self, followed: FollowedPartition) -> None:
         """Fetch from the new log end, and ignore the responses for the old one."""
         followed.valid_from = self._sent + 1
         self._changed[followed.partition.topic_partition] = None
 
-    def _refetch_all(self, followed: Followed) -> None:
+    def _refetch_ignored_response(self, followed: FollowedPartition) -> None:
         """Make the leader repeat what it sent in a response that was ignored.
 
         The session sends changes only. After a partition is removed and added again, the
@@ -477,14 +480,14 @@ class ReplicaFetcher:
             self._remove_from_session(followed.partition)
             self._changed[name] = None
 
-    def _retry(self, name: TopicPartition) -> None:
-        self._retries.pop(name, None)
-        followed = self._followed.get(name)
+    def _retry(self, topic_partition: TopicPartition) -> None:
+        self._retries.pop(topic_partition, None)
+        followed = self._followed.get(topic_partition)
         if followed is not None:
             self.add(followed.partition)
 
-    def _cancel_retry(self, name: TopicPartition) -> None:
-        handle = self._retries.pop(name, None)
+    def _cancel_retry(self, topic_partition: TopicPartition) -> None:
+        handle = self._retries.pop(topic_partition, None)
         if handle is not None:
             handle.cancel()
 
@@ -495,9 +498,11 @@ class ReplicaFetcher:
         for followed in self._followed.values():
             followed.valid_from = self._sent + 1
         if self._restart is None:
-            self._restart = self._timers.call_later(delay_ms / 1000, self._on_restart)
+            self._restart = self._timers.call_later(
+                delay_ms / 1000, self._on_session_restart_timer
+            )
 
-    def _on_restart(self) -> None:
+    def _on_session_restart_timer(self) -> None:
         self._restart = None
         if not self._closed:
-            self._scheduled_send()
+            self._send_scheduled_fetch()

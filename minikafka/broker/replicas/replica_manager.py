@@ -213,7 +213,7 @@ class ReplicaManager:
             raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
         return partition
 
-    def read_replica(
+    def select_read_replica(
         self, partition: Partition, rack: str, fetch_offset: Offset
     ) -> BrokerId | None:
         """Return the follower that a consumer in `rack` should read from; None for this broker."""
@@ -328,7 +328,7 @@ class ReplicaManager:
             write_watermarks(self._storage, watermarks)
             self._watermarks = watermarks
 
-    def on_copied(self, partition: Partition) -> None:
+    def on_damaged_records_copied(self, partition: Partition) -> None:
         """Continue the work that has waited for a copy of damaged records."""
         state = self._partition_state(*partition.topic_partition)
         partition.is_held = False
@@ -337,7 +337,7 @@ class ReplicaManager:
         self._on_role(partition)
         partition.wake_all()
 
-    def trust(self, partition: Partition) -> None:
+    def mark_log_trusted(self, partition: Partition) -> None:
         """Let a doubtful log lead and serve consumers."""
         self._storage.delete(missing_records_file(partition.log.name))
         partition.is_doubtful = partition.is_last_resort = False
@@ -362,12 +362,12 @@ class ReplicaManager:
         first = self._image is None
         self.apply_roles(image, delta)
         if first:
-            self._delete_strays()
+            self._delete_stray_logs()
         self.throttles.apply(image, delta)
         if delta.configs_changed:
             self._apply_configs(delta, image)
         if delta.brokers_changed:
-            self._apply_brokers()
+            self._recompute_isrs_after_broker_change()
         if delta.partitions_changed or delta.topics_removed:
             self.roles_changed.wake()
 
@@ -395,7 +395,7 @@ class ReplicaManager:
             for partition in partitions:
                 self._delete(partition)
 
-    def _delete_strays(self) -> None:
+    def _delete_stray_logs(self) -> None:
         assert self._image is not None
         hosted = {partition.log.name for partition in self}
         strays = delete_strays(
@@ -407,7 +407,7 @@ class ReplicaManager:
         if self._log_observer is not None:
             self._log_observer.strays_deleted(strays)
 
-    def _apply_brokers(self) -> None:
+    def _recompute_isrs_after_broker_change(self) -> None:
         """Recompute ISRs after a broker joined or left.
 
         A returning replica may rejoin at once, and a dead one must not hold back the high
@@ -480,7 +480,7 @@ class ReplicaManager:
             topic_partition, topic_id, log
         )
         is_unchecked = stored is not None and self._compares_logs and len(state.replicas) > 1
-        if is_unchecked or self._has_mark_file(partition):
+        if is_unchecked or self._has_missing_records_file(partition):
             partition.is_doubtful = True
             partition.is_last_resort = (
                 self.node_id in state.isr + state.elr + state.last_known_elr
@@ -489,12 +489,12 @@ class ReplicaManager:
                 log.remove_impossible_end(state.leader_epoch)
         return partition
 
-    def _has_mark_file(self, partition: Partition) -> bool:
+    def _has_missing_records_file(self, partition: Partition) -> bool:
         return self._storage.size(missing_records_file(partition.log.name)) > 0
 
     def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
         if partition.is_doubtful:
-            self._review_doubtful_log(partition, state)
+            self._review_possibly_incomplete_log(partition, state)
         if state.leader != self.node_id:
             self._become_follower(partition, state)
         elif partition.is_doubtful:
@@ -502,18 +502,20 @@ class ReplicaManager:
         else:
             self._become_leader(partition, state)
 
-    def _review_doubtful_log(self, partition: Partition, state: PartitionImage) -> None:
+    def _review_possibly_incomplete_log(
+        self, partition: Partition, state: PartitionImage
+    ) -> None:
         assert self._image is not None
         if state.leader not in (NO_LEADER, self.node_id):
             partition.is_last_resort = False
-            if self._has_mark_file(partition):
+            if self._has_missing_records_file(partition):
                 # This must precede the first fetch, with which the follower would join the ISR.
                 partition.log.truncate_fully(0)
                 self._storage.delete(missing_records_file(partition.log.name))
                 partition.is_held = False
         is_vouched = has_all_committed_records(state, self.node_id, has_elr=self._image.has_elr)
-        if is_vouched and not self._has_mark_file(partition):
-            self.trust(partition)
+        if is_vouched and not self._has_missing_records_file(partition):
+            self.mark_log_trusted(partition)
 
     def _become_leader(self, partition: Partition, state: PartitionImage) -> None:
         now_ms = self.clock.steady_ms()

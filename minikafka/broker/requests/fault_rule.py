@@ -133,6 +133,6 @@ def _check_above_zero(name: str, value: float | None) -> None:
         raise ValueError(f"{name} must be above 0 seconds, not {value}")
 
 
-def _check_integer(name: str, value: object, least: int) -> None:
-    if value is not None and (not isinstance(value, int) or value < least):
-        raise ValueError(f"{name} must be a whole number of at least {least}, not {value!r}")
+def _check_integer(name: str, value: object, minimum: int) -> None:
+    if value is not None and (not isinstance(value, int) or value < minimum):
+        raise ValueError(f"{name} must be a whole number of at least {minimum}, not {value!r}")

@@ -119,7 +119,7 @@ class Injection:
         rules = (fault.rule for fault in self.faults)
         return sum(rule.delay or 0.0 for rule in rules if rule.after is after)
 
-    def hold_faults(self, *, after: bool) -> list[ActiveFault]:
+    def faults_holding_request(self, *, after: bool) -> list[ActiveFault]:
         """Return the rules that hold the request before or after its effect."""
         return [fault for fault in self.faults if fault.rule.hold and fault.rule.after is after]
 

@@ -61,12 +61,12 @@ def error_named(error: str | int) -> ErrorCode:
     return error_code
 
 
-def did_you_mean(given: object, known: Iterable[str]) -> str:
+def did_you_mean(unknown_name: object, known_names: Iterable[str]) -> str:
     """Return `; did you mean X?` for the nearest known name, or "" if none is near."""
     from difflib import get_close_matches  # imported only for an error, to start faster
 
-    names = {_normalize_name(name): name for name in known}
-    near = get_close_matches(_normalize_name(str(given)), names, n=1, cutoff=0.5)
+    names = {_normalize_name(name): name for name in known_names}
+    near = get_close_matches(_normalize_name(str(unknown_name)), names, n=1, cutoff=0.5)
     return f"; did you mean {names[near[0]]}?" if near else ""
 
 

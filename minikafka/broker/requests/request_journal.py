@@ -97,7 +97,7 @@ class RequestJournal:
         self._size += 2 * _OBJECT_BYTES
         self._trim()
 
-    def add_close(self, broker: int, header: RequestHeader, reason: str) -> None:
+    def add_connection_close(self, broker: int, header: RequestHeader, reason: str) -> None:
         """Record why a connection closes; in the entry of the request, if that was just added."""
         exchanges = self.exchanges
         if exchanges and exchanges[-1][1] is header:
@@ -108,7 +108,7 @@ class RequestJournal:
         self._size += _OBJECT_BYTES
         self._trim()
 
-    def add_unserved(self, problem: str, release: str) -> None:
+    def add_unsupported_request(self, problem: str, release: str) -> None:
         """Hook for subclasses, called for a request that only another release of Kafka serves."""
 
     def _trim(self) -> None:
@@ -146,7 +146,7 @@ class ClientTraffic:
         if frame is not None:
             with suppress(FrameError):
                 header = decode_header(frame)
-        self.journal.add_close(broker, header, reason)
+        self.journal.add_connection_close(broker, header, reason)
 
 
 def _strip_record_data(

@@ -100,32 +100,32 @@ def _fields_of(struct: Any) -> _Fields:
     return _Fields(ids, arrays)
 
 
-def _part_of_struct(message: Any, outer: Part) -> Part:
+def _part_of_struct(message: Any, outer_part: Part) -> Part:
     """Return the ids of a struct and of those around it."""
-    values: list[Any] = list(outer)
+    values: list[Any] = list(outer_part)
     struct: Any = type(message)
     for name, index in _fields_of(struct).ids:
         value = getattr(message, name)
         if value is not None and value != ZERO_ID:
             values[index] = value
-    here = Part(*values)
+    current_part = Part(*values)
     resource = getattr(message, "resource_type", None)
     if resource == _TOPIC_RESOURCE:
-        return here._replace(topic=message.resource_name)
+        return current_part._replace(topic=message.resource_name)
     if hasattr(message, "key"):
-        return _with_coordinator_key(here, message, message.key)
-    return here
+        return _with_coordinator_key(current_part, message, message.key)
+    return current_part
 
 
-def _with_coordinator_key(here: Part, message: Any, key: str) -> Part:
+def _with_coordinator_key(current_part: Part, message: Any, key: str) -> Part:
     """Add the key of a FindCoordinator request: a group or a transactional id."""
     if getattr(message, "key_type", _GROUP_KEY) == _GROUP_KEY:
-        return here._replace(group=key)
-    return here._replace(transactional_id=key)
+        return current_part._replace(group=key)
+    return current_part._replace(transactional_id=key)
 
 
 def _nested_arrays(
-    message: Any, here: Part
+    message: Any, current_part: Part
 ) -> Iterator[tuple[str, list[tuple[Any, Part | None]]]]:
     """Return each array of a struct: its values, with their parts if they are no structs."""
     struct: Any = type(message)
@@ -134,43 +134,49 @@ def _nested_arrays(
         if not isinstance(values, (tuple, list)) or not values:
             continue
         if name == "coordinator_keys":
-            yield name, [(key, _with_coordinator_key(here, message, key)) for key in values]
+            yield (
+                name,
+                [(key, _with_coordinator_key(current_part, message, key)) for key in values],
+            )
         elif field_names(type(values[0])):
-            if any(next(_walk_parts(value, here), None) for value in values):
+            if any(next(_walk_parts(value, current_part), None) for value in values):
                 yield name, [(value, None) for value in values]
         elif (index := _ID_ARRAYS.get(name)) is not None:
-            yield name, [(value, _with_id(here, index, value)) for value in values]
+            yield (
+                name,
+                [(value, _replace_part_field(current_part, index, value)) for value in values],
+            )
 
 
-def _with_id(part: Part, index: int, value: Any) -> Part:
+def _replace_part_field(part: Part, index: int, value: Any) -> Part:
     values: list[Any] = list(part)
     values[index] = value
     return Part(*values)
 
 
-def _walk_parts(message: Any, outer: Part) -> Iterator[Part]:
-    here = _part_of_struct(message, outer)
+def _walk_parts(message: Any, outer_part: Part) -> Iterator[Part]:
+    current_part = _part_of_struct(message, outer_part)
     has_inner_parts = False
-    for _, values in _nested_arrays(message, here):
+    for _, values in _nested_arrays(message, current_part):
         for value, part in values:
-            for inner_part in (part,) if part is not None else _walk_parts(value, here):
+            for inner_part in (part,) if part is not None else _walk_parts(value, current_part):
                 has_inner_parts = True
                 yield inner_part
-    if not has_inner_parts and here != outer:
-        yield here
+    if not has_inner_parts and current_part != outer_part:
+        yield current_part
 
 
 def _remove_from_struct(
-    message: Any, outer: Part, should_remove: Callable[[Part], bool]
+    message: Any, outer_part: Part, should_remove: Callable[[Part], bool]
 ) -> tuple[Any, bool]:
     """Return a struct without the `should_remove` parts, and whether anything is left of it."""
-    here = _part_of_struct(message, outer)
+    current_part = _part_of_struct(message, outer_part)
     kept_arrays: dict[str, Any] = {}
-    for name, values in _nested_arrays(message, here):
+    for name, values in _nested_arrays(message, current_part):
         kept = []
         for value, part in values:
             rest, has_remainder = (
-                _remove_from_struct(value, here, should_remove)
+                _remove_from_struct(value, current_part, should_remove)
                 if part is None
                 else (value, not should_remove(part))
             )
@@ -179,4 +185,4 @@ def _remove_from_struct(
         kept_arrays[name] = type(getattr(message, name))(kept)
     if kept_arrays:
         return replace_fields(message, **kept_arrays), any(kept_arrays.values())
-    return message, not (here != outer and should_remove(here))
+    return message, not (current_part != outer_part and should_remove(current_part))

@@ -52,7 +52,7 @@ class _Level(NamedTuple):
 
 
 @lru_cache(maxsize=512)
-def _error_levels(struct: EntityClass) -> tuple[_Level, ...]:
+def _arrays_with_error_fields(struct: EntityClass) -> tuple[_Level, ...]:
     """Return the arrays of a struct that have error fields, by partition, topic or group."""
     levels = []
     for item in schema_fields(struct):
@@ -70,7 +70,7 @@ def _error_levels(struct: EntityClass) -> tuple[_Level, ...]:
         if "error_message" in names:
             extra["error_message"] = INJECTED
         codes = [field.name for field in described if field.kafka_type == "error_code"]
-        inner = _error_levels(item.struct)
+        inner = _arrays_with_error_fields(item.struct)
         if ids and (codes or inner):
             code = codes[0] if codes else None
             levels.append(_Level(item.name, ids, code, inner, extra))
@@ -81,7 +81,7 @@ def has_error_field_for(api_key: int, version: int, parts: Iterable[Part]) -> bo
     """Return True if responses of this version have an error for each of these parts."""
     if api_key in _OWN:  # Produce names a transactional id, but has errors only for partitions
         return all(part.topic is not None or part.topic_id is not None for part in parts)
-    levels = _error_levels(response_class(api_key, version))
+    levels = _arrays_with_error_fields(response_class(api_key, version))
     return any(
         part[at] is not None for level in levels for part in parts for _, at in level.ids
     )
@@ -93,7 +93,9 @@ def build_error_response(
     """Return a response that has only these parts, each with the error."""
     if api_key in _OWN:
         return _produce_or_fetch_errors(api_key, parts, code)
-    shape = _build_error_arrays(_error_levels(response_class(api_key, version)), parts, code)
+    shape = _build_error_arrays(
+        _arrays_with_error_fields(response_class(api_key, version)), parts, code
+    )
     return build_response(api_key, version, shape)
 
 
@@ -159,11 +161,11 @@ def merge_errors(response: Any, errors: Any) -> Any:
     return replace_fields(response, **arrays) if arrays else response
 
 
-def _merge_items(own: Iterable[Any], failed: Iterable[Any]) -> list[Any]:
-    """Return `own` with matching structs replaced from `failed`, then the rest of `failed`."""
-    waiting = list(failed)
+def _merge_items(response_items: Iterable[Any], error_items: Iterable[Any]) -> list[Any]:
+    """Return `response_items` with matching structs replaced from `error_items`, then the rest of `error_items`."""
+    waiting = list(error_items)
     items = []
-    for item in own:
+    for item in response_items:
         ids = _identifying_fields(item)
         match = next(
             (candidate for candidate in waiting if ids & _identifying_fields(candidate)), None

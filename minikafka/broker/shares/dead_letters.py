@@ -44,14 +44,16 @@ class DeadLetters:
     def __init__(self, services: BrokerServices) -> None:
         self._services = services
 
-    async def write(self, key: ShareKey, partition: Partition, dead: DeadRecords) -> bool:
+    async def write(
+        self, key: ShareKey, partition: Partition, dead_records: DeadRecords
+    ) -> bool:
         """Write records to the dead-letter topic; return False if that is impossible.
 
         Args:
             partition: the partition from which the group reads; this broker leads it.
         """
         try:
-            records = list(self._build_records(key, partition, dead))
+            records = list(self._build_records(key, partition, dead_records))
             topic = await self._find_or_create_topic(key.group_id)
             limit = self._services.metadata.image.topic_config(topic).max_message_bytes
             for batch in _split_into_batches(records, limit):
@@ -63,25 +65,25 @@ class DeadLetters:
     # --- the records -----------------------------------------------------------------------
 
     def _build_records(
-        self, key: ShareKey, partition: Partition, dead: DeadRecords
+        self, key: ShareKey, partition: Partition, dead_records: DeadRecords
     ) -> Iterator[DecodedRecord]:
         """Yield one record for each offset, with key and value only if the group copies them."""
         image = self._services.metadata.image
         config = share_group_config(image, key.group_id)
         copied: dict[int, DecodedRecord] = {}
         if config["errors.deadletterqueue.copy.record.enable"]:
-            copied = _read_source_records(partition, dead)
+            copied = _read_source_records(partition, dead_records)
         topic = image.topic_names.get(key.topic_id, str(key.topic_id))
         now_ms = self._services.clock.wall_ms()
-        for offset in range(dead.first, dead.last + 1):
+        for offset in range(dead_records.first, dead_records.last + 1):
             source = copied.get(offset)
             headers = {
                 "topic": topic,
                 "partition": key.partition,
                 "offset": offset,
                 "group": key.group_id,
-                "delivery.count": dead.delivery_count,
-                "message": dead.reason,
+                "delivery.count": dead_records.delivery_count,
+                "message": dead_records.reason,
             }
             yield DecodedRecord(
                 0,
@@ -173,12 +175,14 @@ class DeadLetters:
         raise error
 
 
-def _read_source_records(partition: Partition, dead: DeadRecords) -> dict[int, DecodedRecord]:
+def _read_source_records(
+    partition: Partition, dead_records: DeadRecords
+) -> dict[int, DecodedRecord]:
     """Return the committed records by offset, as far as the log still has them."""
     records: dict[int, DecodedRecord] = {}
     log = partition.log
-    offset = max(dead.first, log.log_start_offset)
-    while offset <= dead.last:
+    offset = max(dead_records.first, log.log_start_offset)
+    while offset <= dead_records.last:
         batches = log.read(
             offset, _COPY_BYTES_MAX, log.high_watermark, at_least_one=True
         ).batches

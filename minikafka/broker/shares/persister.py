@@ -57,7 +57,7 @@ def parse_state_batches(partition: Any) -> tuple[StateBatch, ...]:
     return tuple(StateBatch(*_BATCH_VALUES(batch)) for batch in partition.state_batches)
 
 
-def batch_shapes(batches: Iterable[StateBatch]) -> list[Shape]:
+def state_batch_fields(batches: Iterable[StateBatch]) -> list[Shape]:
     """Return state batches for a request or response."""
     return [dict(zip(_BATCH_FIELDS, batch, strict=True)) for batch in batches]
 
@@ -114,7 +114,7 @@ class Persister:
             "leader_epoch": leader_epoch,
             "start_offset": start_offset,
             "delivery_complete_count": complete_count,
-            "state_batches": batch_shapes(batches),
+            "state_batches": state_batch_fields(batches),
         }
         await self._send_with_retries(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
 
@@ -163,7 +163,7 @@ class Persister:
     ) -> Any:
         services = self._services
         if self._coordinators.topic not in services.metadata.image.topics:
-            await self._make_topic(key)
+            await self._create_share_state_topic(key)
             deadline_ms = services.clock.monotonic_ms() + _TOPIC_WAIT_MS
             await services.metadata.wait(
                 lambda image: self._coordinators.coordinator_of(str(key)) is not None,
@@ -181,7 +181,7 @@ class Persister:
             raise KafkaError(code, result.error_message)
         return result
 
-    async def _make_topic(self, key: ShareKey) -> None:
+    async def _create_share_state_topic(self, key: ShareKey) -> None:
         """Send FindCoordinator to this broker, which creates the topic of the share state."""
         shape = {"key_type": _SHARE_KEY_TYPE, "coordinator_keys": [str(key)]}
         request = build_request(ApiKey.FIND_COORDINATOR, _FIND_VERSION, shape)

@@ -182,7 +182,7 @@ class ShareFetch(Delayed):
         self.answer.set(results)
 
     def _acquire(
-        self, target: ShareFetchTarget, share: SharePartition, left: int
+        self, target: ShareFetchTarget, share: SharePartition, records_left: int
     ) -> ShareFetchResult:
         assert target.runner is not None
         fetch_offset = share.next_fetch_offset()
@@ -197,7 +197,7 @@ class ShareFetch(Delayed):
             self._member_id,
             fetch_offset,
             [(batch.base_offset, batch.last_offset) for batch in batches],
-            max_records=left,
+            max_records=records_left,
             batch_size=self._limits.batch_size,
             now_ms=self._replicas.clock.monotonic_ms(),
             mode=self._limits.mode,

@@ -54,8 +54,8 @@ def _error_for_member(error: KafkaError) -> KafkaError:
     return KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, error.message)
 
 
-def _has_finished_writing(former: SharePartitionRunner) -> bool:
-    return not former.is_writing
+def _has_finished_writing(previous_runner: SharePartitionRunner) -> bool:
+    return not previous_runner.is_writing
 
 
 class _Write:
@@ -70,11 +70,11 @@ class _Write:
         self,
         batches: Sequence[StateBatch],
         transition: Transition | None = None,
-        dead: Sequence[DeadRecords] = (),
+        dead_records: Sequence[DeadRecords] = (),
     ) -> None:
         self.batches = batches
         self.transition = transition
-        self.dead = dead
+        self.dead = dead_records
         self.answer: Deferred[None] = Deferred()
 
 
@@ -102,7 +102,7 @@ class SharePartitionRunner:
         partition: Partition,
         dead_letters: DeadLetters,
         on_dropped: Callable[[SharePartitionRunner], None],
-        former: SharePartitionRunner | None = None,
+        previous_runner: SharePartitionRunner | None = None,
     ) -> None:
         assert partition.leader is not None
         self.key = key
@@ -121,20 +121,22 @@ class SharePartitionRunner:
         self._waiting: deque[_Write] = deque()
         self._writing = False
         self._retired = False
-        self._former = former
+        self._former = previous_runner
         self._lock: Alarm | None = None
 
     async def load(self) -> None:
         """Read the state from the share coordinator, then start delivery."""
-        former = self._former
-        while former is not None and former.is_writing:
+        previous_runner = self._former
+        while previous_runner is not None and previous_runner.is_writing:
             services = self._services
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
-            is_over = partial(_has_finished_writing, former)
-            await wait_for(services.purgatory.wait(is_over, [former.changed], deadline_ms))
+            is_over = partial(_has_finished_writing, previous_runner)
+            await wait_for(
+                services.purgatory.wait(is_over, [previous_runner.changed], deadline_ms)
+            )
         self._former = None
         if self.dropped:
-            self._unblock_successor()
+            self._let_next_runner_start()
         else:
             await self._read_state()
 
@@ -213,7 +215,7 @@ class SharePartitionRunner:
         """True if a write of this runner or of the former one is in flight, even after `drop`."""
         return self._writing or (self._former is not None and self._former.is_writing)
 
-    def _unblock_successor(self) -> None:
+    def _let_next_runner_start(self) -> None:
         """Let the next runner start, because this runner sends nothing more."""
         self._on_dropped(self)
         self.changed.wake()
@@ -264,9 +266,9 @@ class SharePartitionRunner:
         self._waiting.append(write)
         if not self._writing:
             self._writing = True
-            self._services.work.spawn(self._write_all())
+            self._services.work.spawn(self._write_queued_states())
 
-    async def _write_all(self) -> None:
+    async def _write_queued_states(self) -> None:
         """Store all waiting writes in one request, until there are none."""
         while self._waiting and not self.dropped:
             writes = tuple(self._waiting)
@@ -289,7 +291,7 @@ class SharePartitionRunner:
             self._on_written(writes, error)
         self._writing = False
         if self.dropped:
-            self._unblock_successor()
+            self._let_next_runner_start()
         elif self._retired:
             self.drop()
 
@@ -315,18 +317,18 @@ class SharePartitionRunner:
 
     # --- the dead-letter topic --------------------------------------------------------------
 
-    def _send_to_dead_letter_topic(self, dead: Iterable[DeadRecords]) -> None:
+    def _send_to_dead_letter_topic(self, dead_records: Iterable[DeadRecords]) -> None:
         """Write records to the dead-letter topic, then archive them.
 
         If this broker loses its role, the next leader writes them: they are still ARCHIVING.
         """
-        for records in dead:
-            self._services.work.spawn(self._write_and_archive(records))
+        for records in dead_records:
+            self._services.work.spawn(self._write_dead_letters_and_archive(records))
 
-    async def _write_and_archive(self, dead: DeadRecords) -> None:
-        await self._dead_letters.write(self.key, self.partition, dead)
+    async def _write_dead_letters_and_archive(self, dead_records: DeadRecords) -> None:
+        await self._dead_letters.write(self.key, self.partition, dead_records)
         if self.share is not None and not self.dropped:
-            self._enqueue(_Write(self.share.archive_dead_letters(dead)))
+            self._enqueue(_Write(self.share.archive_dead_letters(dead_records)))
 
     # --- time ------------------------------------------------------------------------------
 
@@ -341,6 +343,6 @@ class SharePartitionRunner:
             return
         batches = share.expire(self._services.clock.monotonic_ms())
         if batches:
-            self._enqueue(_Write(batches, dead=share.take_dead_letters()))
+            self._enqueue(_Write(batches, dead_records=share.take_dead_letters()))
             self.changed.wake()
         self.schedule_lock_expiry()

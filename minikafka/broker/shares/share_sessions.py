@@ -68,8 +68,8 @@ class ShareSessions:
         most: group.share.max.share.sessions.
     """
 
-    def __init__(self, most: int) -> None:
-        self._most = most
+    def __init__(self, sessions_max: int) -> None:
+        self._most = sessions_max
         self._sessions: dict[SessionKey, ShareSession] = {}
         self._connections: dict[int, dict[SessionKey, None]] = {}
 

@@ -150,9 +150,9 @@ class BrokerView(RequestJournal):
     def add_call(self, *_: object, **__: object) -> None:
         """Ignore the requests of this process, which writes the input records."""
 
-    add_close = add_call  # no step depends on the reason for a closed connection
+    add_connection_close = add_call  # no step depends on the reason for a closed connection
 
-    def add_unserved(self, problem: str, release: str) -> None:
+    def add_unsupported_request(self, problem: str, release: str) -> None:
         """Note a request whose version the brokers do not serve."""
         self.unserved = f"{problem}; upgrade its client, or add --config {RELEASE}={release}"
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping
 
-from minikafka.system import processor_waits
+from minikafka.system import cpu_wait_seconds_by_thread
 
 SAMPLE_INTERVAL_S = 0.1
 """The check polls more often, so a longer gap shows that the check itself was delayed."""
@@ -28,7 +28,7 @@ class WorkClock:
     def __init__(
         self,
         real_now: Callable[[], float],
-        waits_of: Callable[[Iterable[int]], Mapping[str, float]] = processor_waits,
+        waits_of: Callable[[Iterable[int]], Mapping[str, float]] = cpu_wait_seconds_by_thread,
     ) -> None:
         self._real_now = real_now
         self._waits_of = waits_of

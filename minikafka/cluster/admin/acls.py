@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments, one_of
@@ -104,7 +104,9 @@ class AclAdmin:
         self._enable_authorizer()
         shape = {"creations": [dict(zip(_FIELDS, acl, strict=True)) for acl in acls]}
         view = self._brokers.view
-        await ask_controller(view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results)
+        await send_controller_request(
+            view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results
+        )
         await wait_until_applied(
             view, self._waits, lambda image: all(acl in (image.acls or ()) for acl in acls)
         )

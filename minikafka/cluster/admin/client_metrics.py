@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
@@ -62,7 +62,7 @@ class MetricsAdmin:
         }
         view = self._view
         shape = {"resources": [resource], "validate_only": False}
-        await ask_controller(
+        await send_controller_request(
             view, ApiKey.ALTER_CONFIGS, 2, shape, lambda response: response.responses
         )
         await wait_until_applied(view, self._waits, lambda image: name in image.client_metrics)

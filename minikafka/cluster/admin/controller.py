@@ -27,7 +27,7 @@ TIMEOUT_S = TIMEOUT_MS / 1000
 _WITHOUT_CONTROLLER = (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT)
 
 
-async def ask_controller(
+async def send_controller_request(
     view: ClusterView,
     key: ApiKey,
     version: int,
@@ -42,7 +42,7 @@ async def ask_controller(
     Raises:
         KafkaError: the first of these errors.
     """
-    with explaining_lost_majority(view):
+    with explain_errors_from_lost_majority(view):
         answer = await call_controller(view, key, version, build_request(key, version, shape))
         for result in results(answer):
             if result.error_code != ErrorCode.NONE:
@@ -53,8 +53,10 @@ async def ask_controller(
 def local_admin(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
     """Return an admin client for the brokers of this process. Fault rules do not apply to it."""
 
-    async def send(broker: int | None, key: ApiKey, shape: Shape, highest: int | None) -> Any:
-        version = key.max if highest is None else highest
+    async def send(
+        broker: int | None, key: ApiKey, shape: Shape, max_version: int | None
+    ) -> Any:
+        version = key.max if max_version is None else max_version
         request = build_request(key, version, shape)
         if broker is None:
             return await call_controller(view, key, version, request)
@@ -74,7 +76,7 @@ async def wait_until_applied(
 
 
 @contextmanager
-def explaining_lost_majority(view: ClusterView) -> Iterator[None]:
+def explain_errors_from_lost_majority(view: ClusterView) -> Iterator[None]:
     """Replace the message of a `KafkaError` if the metadata quorum has no majority.
 
     The broker that got the request can only report that it reached no controller. The error

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, ask_controller
+from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, send_controller_request
 from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_requests import call
@@ -115,7 +115,7 @@ class LeaderAdmin:
         asked = [{"topic": topic, "partitions": [partition]}]
         shape = {"election_type": _PREFERRED, "topic_partitions": asked, "timeout": TIMEOUT_MS}
         try:
-            await ask_controller(
+            await send_controller_request(
                 view,
                 ApiKey.ELECT_LEADERS,
                 2,

@@ -64,9 +64,9 @@ async def plan_reset(
     }
 
 
-def _committed_offset(group: Group, topic: str, number: int) -> int:
-    offset = group.offsets.get(TopicPartition(topic, number))
+def _committed_offset(group: Group, topic: str, partition: int) -> int:
+    offset = group.offsets.get(TopicPartition(topic, partition))
     if offset is None or offset.committed is None:
-        message = f"the group has no offset in {topic}-{number} to shift; choose one"
+        message = f"the group has no offset in {topic}-{partition} to shift; choose one"
         raise KafkaError(ErrorCode.INVALID_REQUEST, message)
     return offset.committed

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import ask_controller, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import checks_arguments
@@ -70,7 +70,7 @@ class QuotaAdmin:
         }
         view = self._view
         shape = {"entries": [entry], "validate_only": False}
-        await ask_controller(
+        await send_controller_request(
             view, ApiKey.ALTER_CLIENT_QUOTAS, 1, shape, lambda response: response.entries
         )
         entity = QuotaEntity(user, client_id, ip)

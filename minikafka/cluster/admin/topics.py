@@ -8,9 +8,9 @@ from uuid import UUID
 from minikafka.cluster.admin.controller import (
     TIMEOUT_MS,
     TIMEOUT_S,
-    ask_controller,
-    explaining_lost_majority,
+    explain_errors_from_lost_majority,
     local_admin,
+    send_controller_request,
 )
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
@@ -75,7 +75,7 @@ class TopicAdmin:
             )
         configs = {key: config_text(value) for key, value in (config or {}).items()}
         try:
-            with explaining_lost_majority(self._view):
+            with explain_errors_from_lost_majority(self._view):
                 topic_id = await self._admin.create_topic(
                     name, partitions, replication_factor, configs
                 )
@@ -100,7 +100,7 @@ class TopicAdmin:
         self._publish_change(DeleteTopic(name))
         view = self._view
         try:
-            with explaining_lost_majority(view):
+            with explain_errors_from_lost_majority(view):
                 await self._admin.delete_topic(name)
         except KafkaError as error:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
@@ -147,7 +147,7 @@ class TopicAdmin:
             "allow_replication_factor_change": True,
             "topics": [{"name": topic, "partitions": [asked]}],
         }
-        await ask_controller(
+        await send_controller_request(
             self._view,
             ApiKey.ALTER_PARTITION_REASSIGNMENTS,
             1,
@@ -177,7 +177,7 @@ class TopicAdmin:
             TimeoutError: an in-sync replica did not receive the current high watermark within 30
                 seconds.
         """
-        committed = self._view.committed_everywhere(topic)
+        committed = self._view.isr_caught_up_predicate(topic)
         await self._waits.wait_until(committed, timeout=TIMEOUT_S)
         for node, partition in self._view.compacted_replicas(topic):
             await node.run_in_context(node.broker.cleaner.compact(partition))
@@ -226,9 +226,11 @@ def _add_config_suggestion(message: str, config: Iterable[str]) -> str:
     return message
 
 
-def _has_active_leader(view: ClusterView, topic: str, number: int) -> bool:
-    leader = view.leader(topic, number)
+def _has_active_leader(view: ClusterView, topic: str, partition_index: int) -> bool:
+    leader = view.leader(topic, partition_index)
     if leader is None or leader not in view.nodes:
         return False
-    replica = view.nodes[leader].broker.replicas.partition(TopicPartition(topic, number))
+    replica = view.nodes[leader].broker.replicas.partition(
+        TopicPartition(topic, partition_index)
+    )
     return replica is not None and replica.leader is not None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.cluster.admin.controller import (
     TIMEOUT_MS,
-    ask_controller,
+    send_controller_request,
 )
 from minikafka.cluster.brokers import Brokers
 from minikafka.core.base.arguments import checks_arguments
@@ -46,7 +46,7 @@ class VoterAdmin:
             "voter_directory_id": node.broker.directory_id,
             "listeners": [{"name": "CONTROLLER", "host": host.strip("[]"), "port": int(port)}],
         }
-        await ask_controller(self._view, ApiKey.ADD_RAFT_VOTER, 0, shape)
+        await send_controller_request(self._view, ApiKey.ADD_RAFT_VOTER, 0, shape)
 
     async def remove_voter(self, broker: int) -> None:
         """Remove a broker's vote from the metadata quorum; the broker may be down.
@@ -61,4 +61,4 @@ class VoterAdmin:
         if voter is None:
             raise KafkaError(ErrorCode.VOTER_NOT_FOUND, f"broker {broker} is not a voter")
         shape = {"voter_id": broker, "voter_directory_id": voter.directory_id}
-        await ask_controller(self._view, ApiKey.REMOVE_RAFT_VOTER, 0, shape)
+        await send_controller_request(self._view, ApiKey.REMOVE_RAFT_VOTER, 0, shape)

@@ -54,10 +54,10 @@ class AdminClient:
         self._timeout_ms = timeout_ms
         self._retry_s = retry_s
 
-    async def retrying(
-        self, step: Callable[[], Awaitable[T]], also: ErrorCode | None = None
+    async def call_with_retries(
+        self, step: Callable[[], Awaitable[T]], also_retry_on: ErrorCode | None = None
     ) -> T:
-        """Return the result of a step; repeat it after a temporary error, or after `also`."""
+        """Return the result of a step; repeat it after a temporary error, or after `also_retry_on`."""
         loop = asyncio.get_running_loop()
         deadline = loop.time() + self._retry_s
         while True:
@@ -70,7 +70,7 @@ class AdminClient:
                 is_retriable = (
                     is_temporary(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                 )
-                if not (is_retriable or code == also) or loop.time() >= deadline:
+                if not (is_retriable or code == also_retry_on) or loop.time() >= deadline:
                     raise
             await asyncio.sleep(RETRY_S)
 
@@ -186,7 +186,7 @@ class AdminClient:
                 offsets |= {entry.partition_index: entry.offset for entry in result.partitions}
             return offsets
 
-        return await self.retrying(ask_leaders)
+        return await self.call_with_retries(ask_leaders)
 
     async def empty_topic(self, topic: str) -> None:
         """Delete all records of a topic. Its offsets continue from where they are.
@@ -204,7 +204,9 @@ class AdminClient:
         )
         # A leader applies a new policy a moment after the controller has accepted it.
         delete = partial(
-            self.retrying, partial(self._delete_records, topic), ErrorCode.POLICY_VIOLATION
+            self.call_with_retries,
+            partial(self._delete_records, topic),
+            ErrorCode.POLICY_VIOLATION,
         )
         if "delete" in policy.value or not policy.value:
             await delete()
@@ -264,7 +266,7 @@ class AdminClient:
             response = await self._send(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape, None)
             _raise_first_error(response.responses)
 
-        await self.retrying(alter)
+        await self.call_with_retries(alter)
 
     # --- groups ------------------------------------------------------------------------------
 
@@ -308,7 +310,7 @@ class AdminClient:
             for topic in response.topics:
                 _raise_first_error(topic.partitions)
 
-        await self.retrying(commit)
+        await self.call_with_retries(commit)
 
     async def delete_group(self, group: str) -> None:
         """Delete a group without members, and its offsets."""
@@ -323,7 +325,7 @@ class AdminClient:
             (result,) = (await self._send(broker, ApiKey.DELETE_GROUPS, shape, None)).results
             check(result.error_code, messages.get(ErrorCode(result.error_code)))
 
-        await self.retrying(delete)
+        await self.call_with_retries(delete)
 
 
 def _config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:

@@ -194,11 +194,11 @@ class RemoteCluster:
         check(topic.error, f"topic {name!r}")
         return topic
 
-    async def configs(self, of: str | int) -> list[TopicConfig]:
+    async def configs(self, topic_or_broker: str | int) -> list[TopicConfig]:
         """Return the configs of a topic, or of the broker with an id, ordered by name."""
         return [
             TopicConfig(entry.name, entry.value, entry.config_source != _DEFAULT_CONFIG_SOURCE)
-            for entry in await self.admin.describe_configs(of)
+            for entry in await self.admin.describe_configs(topic_or_broker)
         ]
 
     @property
@@ -207,20 +207,20 @@ class RemoteCluster:
         return AdminClient(self.send)
 
     async def send(
-        self, broker_id: int | None, key: ApiKey, shape: Shape, highest: int | None
+        self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
     ) -> Any:
         """Send a request of an `AdminClient`."""
         if broker_id is not None:
             if broker_id not in self.brokers:
                 await self.topics([])
-            return await self.request(broker_id, key, shape, highest)
+            return await self.request(broker_id, key, shape, max_version)
         controller = self._controller_or_any_broker()
         try:
             await self._connection(controller)
         except ConnectionLost:
             # Nothing was sent. Since KIP-590, every broker forwards to the controller.
             return await self._ask_any_broker(key, shape)
-        return await self.request(controller, key, shape, highest)
+        return await self.request(controller, key, shape, max_version)
 
     async def list_offsets(
         self,
@@ -268,7 +268,7 @@ class RemoteCluster:
         broker_id: int,
         key: ApiKey,
         request: object,
-        highest: int | None = None,
+        max_version: int | None = None,
         *,
         version: int | None = None,
     ) -> Any:
@@ -276,7 +276,7 @@ class RemoteCluster:
 
         Args:
             request: a shape, or the request itself.
-            highest: the newest version to use; None for any.
+            max_version: the newest version to use; None for any.
             version: the only version to use.
 
         Raises:
@@ -285,7 +285,7 @@ class RemoteCluster:
         """
         try:
             connection = await self._connection(broker_id)
-            version = connection.version(key, highest) if version is None else version
+            version = connection.version(key, max_version) if version is None else version
             if isinstance(request, Mapping):
                 request = build_request(key, version, request)
             answer = await connection.request(key, version, request)
@@ -412,9 +412,9 @@ class TopicLeaders:
                 self._ids[topic.name] = uuid.UUID(topic.topic_id)
         self._topics = topics
 
-    async def refresh_until_known(self, draws: Random) -> None:
+    async def refresh_until_known(self, rng: Random) -> None:
         """Wait until the names and ids of all topics are stored."""
-        backoff = Backoff(draws)
+        backoff = Backoff(rng)
         while not self.known:
             try:
                 await self.refresh()

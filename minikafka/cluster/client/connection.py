@@ -144,15 +144,15 @@ class ClientConnection:
             # The broker closed it first.
             return
 
-    def version(self, key: ApiKey, highest: int | None = None) -> int:
-        """Return the highest version that both sides support, `highest` at most.
+    def version(self, key: ApiKey, max_version: int | None = None) -> int:
+        """Return the highest version that both sides support, `max_version` at most.
 
         Raises:
             KafkaError: UNSUPPORTED_VERSION.
         """
         ours = SERVED[key]
         low, high = self._versions.get(key, (0, -1))
-        best = min(high, ours.max if highest is None else highest)
+        best = min(high, ours.max if max_version is None else max_version)
         if best < max(low, ours.min):
             raise KafkaError(
                 ErrorCode.UNSUPPORTED_VERSION,
@@ -162,9 +162,9 @@ class ClientConnection:
 
     # --- one request at a time ---------------------------------------------------------------
 
-    async def ask(self, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+    async def ask(self, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:
         """Send a request, given as a shape, in the highest common version; return the response."""
-        version = self.version(key, highest)
+        version = self.version(key, max_version)
         return await self.request(key, version, build_request(key, version, shape))
 
     async def request(self, key: ApiKey, version: int, request: object) -> Any:

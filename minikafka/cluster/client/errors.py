@@ -66,8 +66,8 @@ async def with_retries(
 class Backoff:
     """Exponential backoff with jitter. Counterpart: ExponentialBackoff of the Java client."""
 
-    def __init__(self, draws: Random) -> None:
-        self._draws = draws
+    def __init__(self, rng: Random) -> None:
+        self._draws = rng
         self._failures = 0
 
     def reset(self) -> None:

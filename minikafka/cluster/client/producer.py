@@ -92,30 +92,30 @@ class RemoteProducer:
             if outcome is not None:
                 raise outcome
 
-    def _keyless_partition(self, count: int) -> int:
+    def _keyless_partition(self, partition_count: int) -> int:
         if self._partition is not None:
-            if self._partition >= count:
+            if self._partition >= partition_count:
                 raise KafkaError(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                    f"topic {self._topic!r} has {count} partitions",
+                    f"topic {self._topic!r} has {partition_count} partitions",
                 )
             return self._partition
         self._next_keyless += 1
-        return (self._next_keyless - 1) % count
+        return (self._next_keyless - 1) % partition_count
 
     async def _find_leaders(self) -> None:
         if not self._leaders.known:
             await self._leaders.refresh(create=True)
 
-    async def _send_batch(self, number: int, records: list[DecodedRecord]) -> None:
+    async def _send_batch(self, partition: int, records: list[DecodedRecord]) -> None:
         await self._find_leaders()
         part = ProducePartition(
-            number, memoryview(build_batch(records, codec=self._codec).view)
+            partition, memoryview(build_batch(records, codec=self._codec).view)
         )
         topic = ProduceTopic(self._topic, None, [part])
         request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
         try:
-            leader = self._leaders.leader(TopicPartition(self._topic, number))
+            leader = self._leaders.leader(TopicPartition(self._topic, partition))
             answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
             if answer is not None:
                 result = answer.topics[0].partitions[0]

@@ -336,10 +336,10 @@ class Client:
         return await self._send_exact_version(broker_id, key, version, request)
 
     async def _send_up_to_version(
-        self, broker_id: int, key: ApiKey, highest: int, request: Any
+        self, broker_id: int, key: ApiKey, max_version: int, request: Any
     ) -> Any:
-        """Send a request that also works in older versions than `highest`."""
-        return await self.call(broker_id, key, highest, request)
+        """Send a request that also works in older versions than `max_version`."""
+        return await self.call(broker_id, key, max_version, request)
 
     async def _send_exact_version(
         self, broker_id: int, key: ApiKey, version: int, request: Any
@@ -444,9 +444,9 @@ class RemoteClient(Client):
         self._cluster = cluster
 
     async def _send_up_to_version(
-        self, broker_id: int, key: ApiKey, highest: int, request: Any
+        self, broker_id: int, key: ApiKey, max_version: int, request: Any
     ) -> Any:
-        return await self._cluster.request(broker_id, key, request, highest)
+        return await self._cluster.request(broker_id, key, request, max_version)
 
     async def _send_exact_version(
         self, broker_id: int, key: ApiKey, version: int, request: Any

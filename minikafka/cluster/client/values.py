@@ -83,27 +83,33 @@ def _is_collection(values: object) -> bool:
     return isinstance(values, Iterable) and not is_one
 
 
-def _to_outgoing_record(name: str, given: object, for_all: Outgoing) -> Outgoing:
+def _to_outgoing_record(
+    name: str, record_or_value: object, shared_fields: Outgoing
+) -> Outgoing:
     key = None
-    value = given
-    headers = for_all.headers
+    value = record_or_value
+    headers = shared_fields.headers
     timestamp_ms = -1
-    if isinstance(given, Record):
-        key = given.key
-        value = given.value
-        timestamp_ms = given.timestamp_ms
-        headers = _encode_headers(given.headers) + headers
-    elif isinstance(given, tuple) and hasattr(given, "_asdict") and len(given) != 2:
-        value = given._asdict()
-    elif isinstance(given, tuple):
-        if len(given) != 2:
+    if isinstance(record_or_value, Record):
+        key = record_or_value.key
+        value = record_or_value.value
+        timestamp_ms = record_or_value.timestamp_ms
+        headers = _encode_headers(record_or_value.headers) + headers
+    elif (
+        isinstance(record_or_value, tuple)
+        and hasattr(record_or_value, "_asdict")
+        and len(record_or_value) != 2
+    ):
+        value = record_or_value._asdict()
+    elif isinstance(record_or_value, tuple):
+        if len(record_or_value) != 2:
             raise TypeError(
-                f"{name} must be a value, a (key, value) pair or a Record, not {given!r}"
+                f"{name} must be a value, a (key, value) pair or a Record, not {record_or_value!r}"
             )
-        key, value = given
-    if key is not None and for_all.key is not None:
+        key, value = record_or_value
+    if key is not None and shared_fields.key is not None:
         raise TypeError(f"{name} has a key of its own; leave out key=")
-    encoded_key = for_all.key if key is None else _encode_value(f"the key of {name}", key)
+    encoded_key = shared_fields.key if key is None else _encode_value(f"the key of {name}", key)
     return Outgoing(encoded_key, _encode_value(name, value), headers, timestamp_ms)
 
 

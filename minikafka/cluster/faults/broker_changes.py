@@ -76,29 +76,29 @@ def _config_for_release(config: BrokerConfig, release: str, first: str) -> Broke
 
 
 def _validate_config_changes(
-    given: Mapping[str, ConfigInput],
+    config_changes: Mapping[str, ConfigInput],
     config: BrokerConfig,
     listeners: tuple[ClientListener, ...],
 ) -> dict[str, str]:
     """Return the configs as text; raise ConfigError for one that would have no effect."""
-    for name in given:
+    for name in config_changes:
         if name in _FIXED:
             raise ConfigError(f"a restart cannot change {name}; for another address, give port")
         for own in config.explicit:
             if (
                 own.startswith("listener.name.")
                 and own.endswith(f".{name}")
-                and own not in given
+                and own not in config_changes
             ):
                 raise ConfigError(
                     f"{name} would have no effect, because {own} is set: set that"
                 )
-    texts = {name: config_text(value) for name, value in shared_config(given).items()}
+    texts = {name: config_text(value) for name, value in shared_config(config_changes).items()}
     for listener in listeners:
         if listener.protocol != "PLAINTEXT":
-            from minikafka.cluster.security.unenforced_configs import refuse_unenforced
+            from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs
 
-            refuse_unenforced(listener, {**config.explicit, **texts})
+            refuse_unenforced_configs(listener, {**config.explicit, **texts})
     return texts
 
 

@@ -193,13 +193,13 @@ class BrokerFaults:
         keys = self._security.new_keys(expired=expired, trusted=trusted)
         self._brokers.rotated_keys[broker] = keys
         if broker in self._brokers.nodes:
-            self._brokers.nodes[broker].use_keys(keys)
+            self._brokers.nodes[broker].use_tls_keys(keys)
         hosting.publish(faults.RotateCertificate(broker, expired, trusted))
 
-    def _require_down(self, broker: int, known: Container[int]) -> None:
+    def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:
             raise RuntimeError(f"broker {broker} is running")
-        if broker not in known:
+        if broker not in known_brokers:
             raise RuntimeError(f"there is no broker {broker}")
 
 

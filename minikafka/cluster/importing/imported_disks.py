@@ -13,7 +13,7 @@ from uuid import UUID
 
 from msgspec.structs import replace
 
-from minikafka.broker.apis.auto_topics import creatable_topic
+from minikafka.broker.apis.auto_topics import build_creatable_topic
 from minikafka.cluster.importing.partition_directories import PartitionDirectory
 from minikafka.cluster.importing.stored_topics import StoredTopic, stored_topics
 from minikafka.core.base.config import TOPIC_KEYS, BrokerConfig
@@ -73,7 +73,7 @@ def _infer_topic(
         return StoredTopic(topic_id, count)
     if len(numbers) < count:
         count = max(count, _INTERNAL_COUNT)
-    configs = cast("list[dict[str, str]]", creatable_topic(name, config, 1)["configs"])
+    configs = cast("list[dict[str, str]]", build_creatable_topic(name, config, 1)["configs"])
     return StoredTopic(topic_id, count, {entry["name"]: entry["value"] for entry in configs})
 
 

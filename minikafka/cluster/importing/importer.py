@@ -109,7 +109,7 @@ class Importer:
         hosting = cluster.hosting
         brokers = {}
         for epoch, broker in enumerate(cluster.ids, 1):
-            listeners = hosting.place(broker, cluster.listeners).listeners
+            listeners = hosting.locate_broker(broker, cluster.listeners).listeners
             listeners = hosting.open_ports(listeners)
             cluster.bound_listeners[broker] = listeners
             advertised = tuple(
@@ -118,7 +118,7 @@ class Importer:
             brokers[broker] = BrokerImage(
                 broker,
                 epoch,
-                incarnation_id(cluster.next_seeds(broker)),
+                incarnation_id(cluster.seeds_for_next_start(broker)),
                 advertised[0].host,
                 advertised[0].port,
                 cluster.configs[broker].broker_rack,

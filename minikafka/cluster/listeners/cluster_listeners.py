@@ -70,7 +70,7 @@ def listeners_of(
 
     Args:
         config: the listeners are those of `listeners`, unless `host` or `port` is given; see
-            `listeners_at`. `advertised.listeners` applies in any case.
+            `listeners_for_address`. `advertised.listeners` applies in any case.
         host: address of the only listener; the default is 127.0.0.1.
         port: port of the only listener of broker 1; the default is a free one.
         advertised_host: replaces the hosts in `advertised.listeners`.
@@ -93,15 +93,15 @@ def listeners_of(
 
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
-        listeners = listeners_at(host, port, listeners, advertised_host, protocol)
+        listeners = listeners_for_address(host, port, listeners, advertised_host, protocol)
     cluster_listeners = ClusterListeners(
-        listeners, _port_step(listeners, brokers), config.node_id
+        listeners, _port_step_between_brokers(listeners, brokers), config.node_id
     )
     _check_ports(cluster_listeners, brokers)
     return cluster_listeners
 
 
-def listeners_at(
+def listeners_for_address(
     host: str | None,
     port: int | None,
     configured: tuple[ClientListener, ...],
@@ -137,7 +137,7 @@ def listeners_at(
     )
 
 
-def _port_step(listeners: tuple[ClientListener, ...], brokers: int) -> int:
+def _port_step_between_brokers(listeners: tuple[ClientListener, ...], brokers: int) -> int:
     """Return 1, or more if the next port of one listener would be a port of another one."""
     bound = {listener.port for listener in listeners if listener.port}
     advertised = {

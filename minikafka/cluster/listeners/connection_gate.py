@@ -45,10 +45,10 @@ class ConnectionGate:
         )
         self._admit_waiting()
 
-    def on_connection_lost(self, number: int) -> None:
+    def on_connection_lost(self, connection_id: int) -> None:
         """Let another connection take the place of one that has closed."""
-        self._waiting.pop(number, None)
-        self._quotas.remove_connection(number)
+        self._waiting.pop(connection_id, None)
+        self._quotas.remove_connection(connection_id)
         self._admit_waiting()
 
     def _admit_waiting(self) -> None:

@@ -85,7 +85,7 @@ class ProviderKeys:
             await self._broker().purgatory.pause(max(self._period_ms, _PAUSE_MS_MIN))
             await self._reload()
 
-    def check(self, header: dict[str, Any], signed: bytes, signature: bytes) -> None:
+    def check(self, header: dict[str, Any], signed_data: bytes, signature: bytes) -> None:
         """Check a signature; see `SignatureCheck`."""
         try:
             if self._is_file:
@@ -94,7 +94,7 @@ class ProviderKeys:
             logger.warning("the former keys stay in use: %s", error)
         assert self._check is not None
         try:
-            self._check(header, signed, signature)
+            self._check(header, signed_data, signature)
         except UnknownKey:
             broker = self._broker()
             now_ms = broker.clock.monotonic_ms()

@@ -78,7 +78,7 @@ def key_set_url(configs: ListenerConfigs) -> str | None:
     return url or None
 
 
-def token_rules(configs: ListenerConfigs, release: str) -> TokenRules:
+def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules:
     """Return the rules for signed tokens if there is a key set, otherwise for unsigned ones.
 
     Raises:
@@ -87,12 +87,12 @@ def token_rules(configs: ListenerConfigs, release: str) -> TokenRules:
     if key_set_url(configs) is None:
         return _unsecured_rules(configs)
 
-    def text(name: str) -> str:
+    def config_text(name: str) -> str:
         return (configs.text(_PREFIX + name, _MECHANISM) or "").strip()
 
     def is_unverified(claim: str, allow: str) -> bool:
         expected = f"{_PREFIX}expected.{claim}"
-        if text(f"expected.{claim}") or release < _VERIFIES_FROM:
+        if config_text(f"expected.{claim}") or release < _VERIFIES_FROM:
             return False
         if not configs.value(allow, _MECHANISM):
             raise ConfigError(
@@ -103,19 +103,19 @@ def token_rules(configs: ListenerConfigs, release: str) -> TokenRules:
 
     audience = configs.items(f"{_PREFIX}expected.audience", _MECHANISM)
     return TokenRules(
-        text("sub.claim.name") or "sub",
-        text("scope.claim.name") or "scope",
+        config_text("sub.claim.name") or "sub",
+        config_text("scope.claim.name") or "scope",
         skew_ms=configs.get_int(f"{_PREFIX}clock.skew.seconds", _MECHANISM) * 1000,
         audience=None if is_unverified("audience", _ANY_AUDIENCE) else audience,
         issuer=None
         if is_unverified("issuer", _ANY_ISSUER)
-        else text("expected.issuer") or None,
+        else config_text("expected.issuer") or None,
     )
 
 
 def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
-    text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
-    options = {} if text is None else login_module(text).options
+    config_text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
+    options = {} if config_text is None else login_module(config_text).options
 
     def jaas_option(name: str) -> str:
         return options.get(_OPTION + name, "").strip()
@@ -134,9 +134,9 @@ def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
     )
 
 
-def _java_hash_bucket(text: str) -> int:
+def _java_hash_bucket(config_text: str) -> int:
     """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
-    value = java_hash(text) & 0xFFFFFFFF
+    value = java_hash(config_text) & 0xFFFFFFFF
     return (value ^ value >> 16) % 16
 
 
@@ -157,7 +157,7 @@ class SaslListener:
         configs: Callable[[], ListenerConfigs],
         broker: Callable[[], Broker],
         handler: FrameHandler,
-        chance: Generator,
+        rng: Generator,
         link_users: Mapping[str, str] | None = None,
     ) -> None:
         self._link_users = link_users
@@ -167,7 +167,7 @@ class SaslListener:
         self._configs = configs
         self._broker = broker
         self._handler = handler
-        self._chance = chance
+        self._chance = rng
 
     async def load_keys(self, listener: str, config: BrokerConfig) -> None:
         """Read the key set, if there is one, before the broker starts.
@@ -271,12 +271,14 @@ class SaslListener:
         configs = self._configs()
         try:
             if mechanism == "PLAIN":
-                text = configs.prefixed_text(_JAAS, mechanism)
-                self._passwords = {} if text is None else login_module(text).passwords
+                config_text = configs.prefixed_text(_JAAS, mechanism)
+                self._passwords = (
+                    {} if config_text is None else login_module(config_text).passwords
+                )
             elif mechanism == "OAUTHBEARER":
                 is_ready = self._keys is not None or key_set_url(configs) is None
                 release = self._broker().config.release
-                self._rules = token_rules(configs, release) if is_ready else None
+                self._rules = token_validation_rules(configs, release) if is_ready else None
         except ConfigError as error:
             logger.warning("%s keeps its former logins: %s", mechanism, error)
 

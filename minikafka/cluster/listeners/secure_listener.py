@@ -82,7 +82,7 @@ class SecureListener:
 
     Attributes:
         handler: receives all frames of the listener.
-        certificate_has_ended: True closes new connections, as clients do if the certificate has
+        certificate_has_expired: True closes new connections, as clients do if the certificate has
             expired.
     """
 
@@ -91,7 +91,7 @@ class SecureListener:
         listener: ClientListener,
         broker: Callable[[], Broker],
         handler: FrameHandler,
-        chance: Generator,
+        rng: Generator,
         link_users: Mapping[str, str] | None = None,
     ) -> None:
         if link_users is not None:
@@ -104,14 +104,12 @@ class SecureListener:
         if listener.protocol.startswith("SASL_"):
             from minikafka.cluster.listeners.sasl_listener import SaslListener
 
-            self._sasl = SaslListener(
-                lambda: self._configs, broker, handler, chance, link_users
-            )
+            self._sasl = SaslListener(lambda: self._configs, broker, handler, rng, link_users)
         self.handler: FrameHandler = self._sasl or handler
         self._has_tls = listener.protocol in ("SSL", "SASL_SSL")
         self._context: ssl.SSLContext | None = None
         self._context_of: object = None
-        self.certificate_has_ended = False
+        self.certificate_has_expired = False
 
     @property
     def _configs(self) -> ListenerConfigs:
@@ -154,7 +152,7 @@ class SecureListener:
 
     def protect(self, connection: Connection) -> asyncio.BaseProtocol:
         """Return the protocol for the socket of a new connection."""
-        if self.certificate_has_ended:
+        if self.certificate_has_expired:
             connection.refuse("it does not accept a certificate that has ended")
             return connection
         if self._sasl is not None:

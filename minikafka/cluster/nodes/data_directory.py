@@ -74,20 +74,20 @@ class DataDirectory:
             else:
                 self.cluster_id = cluster_id or default_cluster_id
                 self.id = new_id()
-                self._format(node_id)
+                self._format_directory(node_id)
             self.storage = FileStorage(path, ignored=(_LOCK, _META, f"{_META}.tmp"))
         except BaseException:
             close_locked(self._lock)
             raise
 
-    def _format(self, node_id: int) -> None:
+    def _format_directory(self, node_id: int) -> None:
         # Use a storage, so that this file is replaced atomically like the broker's other files.
         with closing(FileStorage(self.path, ignored=(_LOCK,))) as meta:
             self._refuse_foreign_files(meta)
             write_checkpoint(meta, _META, self._meta_properties_text(node_id, self.id))
         fsync_directory(self.path.parent)
 
-    def watched_storage(
+    def create_fail_stop_storage(
         self, timers: TimerSource, on_failure: Callable[[OSError], None]
     ) -> FailStopStorage:
         """Return the storage for a broker, which also fails if a user deletes its directories."""

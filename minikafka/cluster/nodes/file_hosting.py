@@ -118,8 +118,8 @@ class FileHosting(LocalHosting):
         self._restore_handler: Callable[[], None] | None = None
         self.deleted = asyncio.Event()
 
-    def load(self, new: StoredCluster, voters: int, *, is_given: bool) -> StoredCluster:
-        """Lock the folder, and return the cluster there; `new` if none has run yet.
+    def load(self, new_cluster: StoredCluster, voters: int, *, is_given: bool) -> StoredCluster:
+        """Lock the folder, and return the cluster there; `new_cluster` if none has run yet.
 
         Args:
             voters: their number in a new cluster.
@@ -142,14 +142,14 @@ class FileHosting(LocalHosting):
         if stored is None or not stored.runs:
             for broker in stored.racks if stored else ():
                 self._erase_directory(broker)
-            self.stored = new
+            self.stored = new_cluster
             self.save()
-            disks = {broker: self.directory_id(broker) for broker in new.first_brokers}
-            new.first_voters = dict(list(disks.items())[:voters])
-            return new
+            disks = {broker: self.directory_id(broker) for broker in new_cluster.first_brokers}
+            new_cluster.first_voters = dict(list(disks.items())[:voters])
+            return new_cluster
         first = stored.first_brokers
         count = len(stored.first_voters)
-        if first != new.first_brokers or (is_given and voters != count):
+        if first != new_cluster.first_brokers or (is_given and voters != count):
             raise DataDirectoryRefused(
                 f"the cluster in {path} began with {named(first)}, and {count} of them as voters: "
                 "ask for the same brokers and voters, or use another folder"
@@ -208,12 +208,12 @@ class FileHosting(LocalHosting):
         """Return the files of a broker."""
         return self._open_directory(broker).storage
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a location in this process, with the broker's data directory."""
         directory = self._open_directory(broker)
         return replace(
-            super().place(broker, listeners),
-            storage=directory.watched_storage(
+            super().locate_broker(broker, listeners),
+            storage=directory.create_fail_stop_storage(
                 self.time, partial(self._on_disk_failure, broker)
             ),
             log_directory=directory.id,

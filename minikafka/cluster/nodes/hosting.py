@@ -101,14 +101,14 @@ class Hosting(Protocol):
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return where the broker runs next, with the storage of its last run."""
 
     def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
         """Return the listeners of a broker that starts, with a free port for port 0 if possible."""
 
-    def balance(
-        self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
+    def open_load_balancer(
+        self, listener: ClientListener, index: int, choose_node: Callable[[], Node | None]
     ) -> str:
         """Open an address whose connections reach the chosen broker, and return `host:port`.
 

@@ -178,32 +178,32 @@ class LocalHosting:
             case NetworkPartition(a, b, oneway):
                 links.partition(a, b, oneway=oneway)
             case SetLink(loss=None):
-                links.chance = self._chance
+                links.chance = self._link_random_source
                 links.set_link(fault)
             case Disconnect():
                 self._disconnect(fault)
             case DropIdle(after):
-                self._set_drop_idle(after)
+                self._set_idle_drop_timeout(after)
             case DropConnects(broker):
                 self._nodes[broker].drop_connects()
             case Heal():
-                self._set_drop_idle(inf)
+                self._set_idle_drop_timeout(inf)
                 links.heal()
                 for node in self._nodes.values():
-                    node.answer_connects()
+                    node.stop_dropping_connects()
             case _:
                 missing = "packet loss" if isinstance(fault, SetLink) else fault.name
                 raise ValueError(f"links over sockets have no {missing}: use a simulation")
         self.publish(fault)
 
     @cached_property
-    def _chance(self) -> Callable[[], float]:
+    def _link_random_source(self) -> Callable[[], float]:
         return self._seeds.generator("links").random
 
-    def _set_drop_idle(self, after: float) -> None:
+    def _set_idle_drop_timeout(self, after: float) -> None:
         """Change the rule; the connections that the former one has dropped do not return."""
         for connection in self._connections():
-            connection.check_dropped()
+            connection.silence_if_idle_too_long()
         self.network.links.drop_idle_s = after
 
     def _disconnect(self, fault: Disconnect) -> None:
@@ -211,10 +211,10 @@ class LocalHosting:
             if fault.client in (connection.client_id, CLIENTS):
                 _ENDINGS[fault.how](connection, fault.reason)
 
-    def _connections(self, only: int | None = None) -> Iterator[Connection]:
+    def _connections(self, only_broker: int | None = None) -> Iterator[Connection]:
         """Yield the connections of clients to one broker, or to all."""
         for broker, node in self._nodes.items():
-            for server in node.client_servers if only in (None, broker) else ():
+            for server in node.client_servers if only_broker in (None, broker) else ():
                 yield from server.connections
 
     def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
@@ -276,26 +276,27 @@ class LocalHosting:
         """Return the listeners with a reserved port for port 0; see `ReservedPorts`."""
         return self.reserved_ports.reserve(listeners)
 
-    def balance(
-        self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
+    def open_load_balancer(
+        self, listener: ClientListener, index: int, choose_node: Callable[[], Node | None]
     ) -> str:
-        """Open a port beside those of the brokers; see `Hosting.balance`."""
+        """Open a port beside those of the brokers; see `Hosting.open_load_balancer`."""
         from minikafka.broker.net.balanced_port import BalancedPort
 
         self._balanced = BalancedPort(
-            listener.host, lambda: node.client_servers[index] if (node := choose()) else None
+            listener.host,
+            lambda: node.client_servers[index] if (node := choose_node()) else None,
         )
         return address_text(listener.advertised.host, self._balanced.port)
 
     async def close(self) -> None:
-        """Close the port of `balance`, and release the reserved ports."""
+        """Close the port of `open_load_balancer`, and release the reserved ports."""
         self.reserved_ports.release()
         balanced = self._balanced
         self._balanced = None
         if balanced is not None:
             await balanced.close()
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return a location in this process, with the storage of the broker's last run."""
         return BrokerLocation(
             listeners=listeners.for_broker(broker),

@@ -62,8 +62,10 @@ class _Listener:
         name: None for the listener for brokers.
     """
 
-    def __init__(self, find: Callable[[], Dispatcher | None], name: str | None) -> None:
-        self._find = find
+    def __init__(
+        self, find_dispatcher: Callable[[], Dispatcher | None], name: str | None
+    ) -> None:
+        self._find = find_dispatcher
         self._name = name or ""
         self._from_broker = name is None
 
@@ -435,16 +437,16 @@ class Node:
     # --- faults of the broker's process, imitated within this one ---
 
     @property
-    def certificate_has_ended(self) -> bool:
+    def certificate_has_expired(self) -> bool:
         """True while clients refuse new connections because the certificate has expired."""
-        return any(listener.certificate_has_ended for listener in self._secure_listeners)
+        return any(listener.certificate_has_expired for listener in self._secure_listeners)
 
-    @certificate_has_ended.setter
-    def certificate_has_ended(self, value: bool) -> None:
+    @certificate_has_expired.setter
+    def certificate_has_expired(self, value: bool) -> None:
         for listener in self._secure_listeners:
-            listener.certificate_has_ended = value
+            listener.certificate_has_expired = value
 
-    def use_keys(self, keys: Mapping[str, bytes]) -> None:
+    def use_tls_keys(self, keys: Mapping[str, bytes]) -> None:
         """Give listeners, by name, another key with its certificate."""
         for listener in self._secure_listeners:
             if listener.name in keys:
@@ -477,14 +479,14 @@ class Node:
             self._location.network.links.thaw(self.node_id)
 
     def drop_connects(self) -> None:
-        """Ignore new client connections until `answer_connects`."""
+        """Ignore new client connections until `stop_dropping_connects`."""
         for server in self.client_servers:
             server.drop_connects()
 
-    def answer_connects(self) -> None:
+    def stop_dropping_connects(self) -> None:
         """End `drop_connects`."""
         for server in self.client_servers:
-            server.answer_connects()
+            server.stop_dropping_connects()
 
     async def shut_down(self) -> None:
         """End the pause, if any, and do the controlled shutdown in this broker's context."""
@@ -512,7 +514,7 @@ class Node:
         for server in self._servers():
             for connection in server.connections:
                 if server is self._broker_server or not (
-                    keep_clients and connection.is_at_rest
+                    keep_clients and connection.is_open_and_idle
                 ):
                     connection.abort("the broker was killed")
         await self.broker.stop(clean=False)

@@ -1,6 +1,6 @@
 """ExistingCluster: the methods of `Cluster` that any Kafka cluster can do, over TCP.
 
-`pytest --kafka-bootstrap` gives it to tests. `cleaned` deletes the topics and groups of a test, and
+`pytest --kafka-bootstrap` gives it to tests. `clean_up_after_test` deletes the topics and groups of a test, and
 nothing else.
 """
 
@@ -37,8 +37,8 @@ from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
-    group_has_consumed,
-    group_has_members,
+    group_consumed_condition,
+    group_members_condition,
     predicate_condition,
 )
 from minikafka.cluster.waits.group_view import Group
@@ -266,14 +266,14 @@ class ExistingCluster:
             topics = self._reader.topic_names() - self._topics_before
             overview = self._reader.overview(sorted(topics))
             try:
-                groups = self._new_groups()
+                groups = self._groups_created_by_test()
             except (KafkaError, ConnectionLost) as error:
                 return summary(overview, (), RecordCounter(self._reader), error)
             return summary(overview, groups, RecordCounter(self._reader))
         except ConnectionLost as error:
             return f"topics and groups are unknown: {error}"
 
-    def _new_groups(self) -> list[Group]:
+    def _groups_created_by_test(self) -> list[Group]:
         names = self._reader.group_names() - self._groups_before
         return [self._reader.group(name) for name in sorted(names)]
 
@@ -284,12 +284,12 @@ class ExistingCluster:
     def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
         """Wait until a group has this many members and a stable assignment."""
         self._named.add(name)
-        self._wait(group_has_members(self._reader, name, members), timeout)
+        self._wait(group_members_condition(self._reader, name, members), timeout)
 
     def wait_consumed(self, name: str, timeout: float | None = None) -> None:
         """Wait until a group has committed everything."""
         self._named.add(name)
-        self._wait(group_has_consumed(self._reader, name), timeout)
+        self._wait(group_consumed_condition(self._reader, name), timeout)
 
     def wait_for_records(
         self, topic: str, count: int, timeout: float | None = None
@@ -321,7 +321,7 @@ class ExistingCluster:
 
     # --- the end of a test -------------------------------------------------------------------
 
-    def difference(self, options: Mapping[str, Any]) -> str | None:
+    def describe_option_mismatch(self, options: Mapping[str, Any]) -> str | None:
         """Describe the first `Cluster` option that this cluster does not match, if any."""
         if (options.get("brokers") or 1) > len(self.brokers):
             return f"{options['brokers']} brokers, and the cluster has {len(self.brokers)}"
@@ -351,7 +351,9 @@ class ExistingCluster:
         return None
 
     @contextmanager
-    def cleaned(self, was_used: Callable[[], object] | None = None) -> Iterator[None]:
+    def clean_up_after_test(
+        self, was_used: Callable[[], object] | None = None
+    ) -> Iterator[None]:
         """Delete the topics and groups of a test at its end, unless `was_used()` is false.
 
         A topic belongs to the test if `create_topic` made it, or if it is new and the test named
@@ -378,7 +380,7 @@ class ExistingCluster:
                     stacklevel=3,
                 )
 
-    def begin_keeping(self) -> Callable[[], None]:
+    def begin_keeping_changes(self) -> Callable[[], None]:
         """Until the returned function is called, new topics and groups belong to the session."""
         topics = self._reader.topic_names()
         groups = self._reader.group_names()
@@ -396,7 +398,7 @@ class ExistingCluster:
         """Delete the topics and groups of the test, and return other new topics."""
         new = self._reader.topic_names() - self._topics_before
         own = new & (self._created | self._named)
-        for group in self._new_groups():
+        for group in self._groups_created_by_test():
             topics = {partition.topic for partition in group.offsets}
             # A group without members and offsets has nothing that another program could miss.
             is_own = topics <= own and (topics or not group.members)

@@ -45,13 +45,15 @@ class RemoteReader:
 
     # --- groups ------------------------------------------------------------------------------
 
-    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+    def ask(
+        self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
+    ) -> Any:
         """Return a broker's response, in the newest version that both sides support.
 
         Args:
-            highest: the newest version to use; None for any.
+            max_version: the newest version to use; None for any.
         """
-        return self._run(self._cluster.request(broker_id, key, shape, highest))
+        return self._run(self._cluster.request(broker_id, key, shape, max_version))
 
     def group_coordinator(self, group_id: str) -> int:
         """Return the broker that coordinates a group.
@@ -139,7 +141,7 @@ class RemoteReader:
         """Return a new finder for the logs of the cluster."""
         return RecordFinder(self)
 
-    def readable(self, topic: str) -> list[ReadableRange | None]:
+    def readable_ranges(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         known = self.topic(topic)
         starts = self._list_offsets(known, _EARLIEST)
@@ -154,7 +156,7 @@ class RemoteReader:
         return ranges
 
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
-        """Fetch committed batches from the leader that `readable` has found."""
+        """Fetch committed batches from the leader that `readable_ranges` has found."""
         request = fetch_request(
             {partition: offset}, 0, isolation="read_committed", partition_bytes_max=max_bytes
         )
@@ -164,7 +166,7 @@ class RemoteReader:
         if result is not None and result.error_code != ErrorCode.OFFSET_OUT_OF_RANGE:
             check(result.error_code)
         if result is None or not result.batches:
-            # The log has changed since `readable`, or a quota applies. Waits retry this error.
+            # The log has changed since `readable_ranges`, or a quota applies. Waits retry this error.
             message = f"{partition} returned no records at offset {offset}"
             raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, message)
         batches = cast("Sequence[Batch]", result.batches)

@@ -143,7 +143,7 @@ class LoopThread:
             raise
         return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
 
-    def before_close(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
+    def run_before_close(self, work: Callable[[], Coroutine[None, None, None]]) -> None:
         """Run `work` on the loop before `close_`."""
         self._first.append(work)
 

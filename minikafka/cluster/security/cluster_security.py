@@ -16,7 +16,10 @@ from minikafka.broker.net.http.guard import is_loopback
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.client_settings import ClientAccess
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
-from minikafka.cluster.security.unenforced_configs import refuse_unenforced, unread_configs
+from minikafka.cluster.security.unenforced_configs import (
+    refuse_unenforced_configs,
+    unread_configs,
+)
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
 from minikafka.core.base.arguments import one_of
 from minikafka.core.base.config import NEWEST_RELEASE
@@ -61,17 +64,17 @@ class ClusterSecurity:
     def __init__(
         self,
         listeners: tuple[ClientListener, ...],
-        given: Mapping[str, str],
+        user_config: Mapping[str, str],
         users: Mapping[str, str] | None,
         certificates: Callable[[], RunCertificates] | None = None,
         *,
         link: ClientListener | None = None,
         release: str = NEWEST_RELEASE,
     ) -> None:
-        self._given = given
+        self._given = user_config
         self._certificates = certificates
         self._made: RunCertificates | None = None
-        self._plan = LoginPlan(given, users)
+        self._plan = LoginPlan(user_config, users)
         self.link = link
         self.configs: dict[str, str] = {}
         self.logins: dict[str, ListenerLogins] = {}
@@ -80,7 +83,7 @@ class ClusterSecurity:
         self._certified = _certificate_users(listeners, opened, users)
         for listener in opened:
             if listener.protocol != "PLAINTEXT":
-                refuse_unenforced(listener, given)
+                refuse_unenforced_configs(listener, user_config)
             if listener.protocol.startswith("SASL_"):
                 self.logins[listener.name] = self._plan.add(
                     listener.name, release, for_brokers=listener is link
@@ -140,10 +143,12 @@ class ClusterSecurity:
             mechanism = one_of("mechanism", mechanism, MECHANISMS)
         access = ClientAccess(servers, listener.protocol, clock=clock)
         if listener.name in self.logins:
-            access = self._with_login(access, self.logins[listener.name], user, mechanism)
+            access = self._access_with_login(
+                access, self.logins[listener.name], user, mechanism
+            )
             user = None
         if access.has_tls:
-            access = self._with_certificates(access, listener, user)
+            access = self._access_with_certificates(access, listener, user)
         if user is not None and access.client_file is None:
             raise ValueError(
                 f"the listener {listener.name} has no users, because it has no SASL and asks for "
@@ -151,21 +156,29 @@ class ClusterSecurity:
             )
         return access
 
-    def _with_login(
-        self, access: ClientAccess, logins: ListenerLogins, user: str | None, asked: str | None
+    def _access_with_login(
+        self,
+        access: ClientAccess,
+        logins: ListenerLogins,
+        user: str | None,
+        requested_mechanism: str | None,
     ) -> ClientAccess:
         users = {enabled: self._users_of(logins, enabled) for enabled in logins.modules}
         usable = (
             enabled for enabled in users if (user in users[enabled] if user else users[enabled])
         )
-        mechanism = asked or next(usable, next(iter(users)))
+        mechanism = requested_mechanism or next(usable, next(iter(users)))
         # A test may ask for a login that fails, such as one with a mechanism that is not enabled.
         known = {
             name: password
             for passwords in users.values()
             for name, password in passwords.items()
         }
-        known = self.scram_users | known if asked and mechanism not in users else known
+        known = (
+            self.scram_users | known
+            if requested_mechanism and mechanism not in users
+            else known
+        )
         access = replace(access, mechanism=mechanism)
         if mechanism == _OAUTH and logins.is_signed:
             if user is not None:
@@ -196,7 +209,7 @@ class ClusterSecurity:
         own = module.options.get("unsecuredLoginStringClaim_sub", next(iter(DEFAULT_USERS)))
         return self.scram_users or {own: ""}
 
-    def _with_certificates(
+    def _access_with_certificates(
         self, access: ClientAccess, listener: ClientListener, user: str | None
     ) -> ClientAccess:
         configs = self.configs_of(listener)
@@ -288,7 +301,7 @@ def _certificate_hosts(listener: ClientListener) -> set[str]:
 
 def _certificate_users(
     listeners: tuple[ClientListener, ...],
-    opened: tuple[ClientListener, ...],
+    open_listeners: tuple[ClientListener, ...],
     users: Mapping[str, str] | None,
 ) -> tuple[str, ...]:
     """Return the users who log in with a certificate, because no listener for clients has SASL."""
@@ -299,7 +312,7 @@ def _certificate_users(
     protocols = [listener.protocol for listener in listeners]
     if "SSL" in protocols and not any(protocol.startswith("SASL_") for protocol in protocols):
         return tuple(users)
-    if not any(listener.protocol.startswith("SASL_") for listener in opened):
+    if not any(listener.protocol.startswith("SASL_") for listener in open_listeners):
         raise ValueError(
             "users need a listener with SASL or TLS: set security to sasl_plaintext"
         )

@@ -27,12 +27,14 @@ _ENV, _FILE, _DIRECTORY = (
 
 
 def resolve_placeholders(
-    config: Mapping[str, str], environment: Mapping[str, str], is_read: Callable[[str], bool]
+    config: Mapping[str, str],
+    environment: Mapping[str, str],
+    is_config_used: Callable[[str], bool],
 ) -> dict[str, str]:
     """Return the configs with the values of their placeholders.
 
     Args:
-        is_read: returns False for the name of a config without effect, which stays as it is.
+        is_config_used: returns False for the name of a config without effect, which stays as it is.
 
     Raises:
         ConfigError: a placeholder has no provider or no value.
@@ -49,7 +51,7 @@ def resolve_placeholders(
 
     return {
         name: PLACEHOLDER.sub(partial(replace_placeholder, name), text)
-        if is_read(name)
+        if is_config_used(name)
         else text
         for name, text in config.items()
     }
@@ -91,8 +93,8 @@ def _provider_value(
     )
 
 
-def _read_value_from_file(kind: str, path: Path, key: str) -> str:
-    if kind == _DIRECTORY:
+def _read_value_from_file(provider_type: str, path: Path, key: str) -> str:
+    if provider_type == _DIRECTORY:
         if Path(key).name != key:
             raise ValueError(f"{key} must be the name of a file directly in {path}")
         return decoded_text((path / key).read_bytes())

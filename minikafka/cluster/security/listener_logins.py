@@ -13,7 +13,7 @@ from functools import cached_property
 from msgspec import Struct
 
 from minikafka.cluster.listeners.provider_keys import KEY_SET
-from minikafka.cluster.listeners.sasl_listener import key_set_url, token_rules
+from minikafka.cluster.listeners.sasl_listener import key_set_url, token_validation_rules
 from minikafka.cluster.security.java_options import read_jaas_file
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
@@ -68,13 +68,13 @@ class LoginPlan:
         uses_file: True if a listener has a section in the JAAS file.
     """
 
-    def __init__(self, given: Mapping[str, str], users: Mapping[str, str] | None) -> None:
-        self._given = given
+    def __init__(self, user_config: Mapping[str, str], users: Mapping[str, str] | None) -> None:
+        self._given = user_config
         self._names_logins = any(
             name == JAAS_FILE
             or (name.endswith(KEY_SET) and text.strip())
             or (name.endswith(_JAAS) and _NAMES_A_USER.search(text))
-            for name, text in given.items()
+            for name, text in user_config.items()
         )
         self.has_default_users = users is None and not self._names_logins
         self.users = dict(DEFAULT_USERS if self.has_default_users else users or {})
@@ -92,14 +92,16 @@ class LoginPlan:
             ConfigError: a setting is malformed, or a mechanism has no login module.
         """
         configs = ListenerConfigs(listener, (self._given,))
-        is_signed = key_set_url(configs) is not None
-        enabled = self._enabled_mechanisms(configs, listener, is_signed=is_signed)
+        has_signed_tokens = key_set_url(configs) is not None
+        enabled = self._enabled_mechanisms(
+            configs, listener, has_signed_tokens=has_signed_tokens
+        )
         modules = {}
         for mechanism in (name for name in MECHANISMS if name in enabled):
             module = self._find_login_module(configs, listener, mechanism)
             if module is None:
                 self._check_missing_login_module(
-                    configs, listener, mechanism, is_signed=is_signed
+                    configs, listener, mechanism, has_signed_tokens=has_signed_tokens
                 )
             is_complete = for_brokers and module is not None
             module = module or LoginModule(module_name(mechanism), {})
@@ -121,12 +123,14 @@ class LoginPlan:
                 f"minikafka lacks {', '.join(enabled) or 'other mechanisms'}"
             )
         if _OAUTH in modules:
-            token_rules(ListenerConfigs(listener, (self.configs, self._given)), release)
+            token_validation_rules(
+                ListenerConfigs(listener, (self.configs, self._given)), release
+            )
         lacking = tuple(name for name in enabled if name not in MECHANISMS)
-        return ListenerLogins(modules, is_signed, lacking)
+        return ListenerLogins(modules, has_signed_tokens, lacking)
 
     def _enabled_mechanisms(
-        self, configs: ListenerConfigs, listener: str, *, is_signed: bool
+        self, configs: ListenerConfigs, listener: str, *, has_signed_tokens: bool
     ) -> Sequence[str]:
         """Return the mechanisms that are set, or else those that have logins."""
         if configs.is_set(_ENABLED):
@@ -137,7 +141,7 @@ class LoginPlan:
         mechanisms = [
             mechanism
             for mechanism in MECHANISMS
-            if (is_signed if mechanism == _OAUTH else self.users)
+            if (has_signed_tokens if mechanism == _OAUTH else self.users)
             or self._find_login_module(configs, listener, mechanism)
         ]
         if not mechanisms:
@@ -184,10 +188,15 @@ class LoginPlan:
         return sections.get(f"{listener.lower()}.{_SECTION}") or sections.get(_SECTION, [])
 
     def _check_missing_login_module(
-        self, configs: ListenerConfigs, listener: str, mechanism: str, *, is_signed: bool
+        self,
+        configs: ListenerConfigs,
+        listener: str,
+        mechanism: str,
+        *,
+        has_signed_tokens: bool,
     ) -> None:
         """Refuse a mechanism that would have no users, or would accept every user."""
-        if mechanism == _OAUTH and self._names_logins and not is_signed:
+        if mechanism == _OAUTH and self._names_logins and not has_signed_tokens:
             raise ConfigError(
                 f"the listener {listener} would accept OAuth tokens without a signature, for any "
                 f"user: set {KEY_SET}, or allow them with {configs.prefixed_name(_JAAS, _OAUTH)}="

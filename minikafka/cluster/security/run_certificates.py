@@ -20,7 +20,7 @@ from pathlib import Path
 
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
-from minikafka.system import hold_folder, release_folder
+from minikafka.system import hold_shared_folder, release_shared_folder
 
 CLIENT_NAME = "minikafka-client"
 """The common name in the certificate for clients."""
@@ -119,7 +119,7 @@ class SharedCertificates:
     They are in a folder for temporary files. Each process holds a shared lock on it until `close`.
 
     Args:
-        data: a folder in which the authority outlasts all processes; see `save_authority`.
+        data: a folder in which the authority outlasts all processes; see `save_certificate_authority`.
     """
 
     def __init__(self, name: str, data: Path | None) -> None:
@@ -137,12 +137,12 @@ class SharedCertificates:
             if not self._folder.exists():
                 self._create()
             # The last process of an earlier cluster may remove the folder meanwhile.
-            self._lock = hold_folder(self._folder)
+            self._lock = hold_shared_folder(self._folder)
             if self._lock is not None:
                 return RunCertificates(self._folder)
         raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
 
-    def save_authority(self) -> None:
+    def save_certificate_authority(self) -> None:
         """Copy the authority to `data`, so that clients still trust a cluster that starts again."""
         if self._kept is not None and self._lock is not None:
             new = self._kept.with_suffix(".new")
@@ -155,7 +155,7 @@ class SharedCertificates:
             return
         for path in self._folder.glob(f"*-{os.getpid()}-*.pem"):
             path.unlink()
-        release_folder(self._lock, self._folder)
+        release_shared_folder(self._lock, self._folder)
         self._lock = None
 
     def _create(self) -> None:

@@ -19,7 +19,9 @@ _ITERATIONS = 4096
 _SALT_BYTES = 16
 
 
-def has_other_password(image: MetadataImage, mechanism: str, user: str, password: str) -> bool:
+def has_different_password(
+    image: MetadataImage, mechanism: str, user: str, password: str
+) -> bool:
     """Return True if the cluster has a credential of the user that is not for this password."""
     number = SCRAM_MECHANISMS.get(mechanism, 0)
     stored = image.scram_credentials.get((user, number))
@@ -29,20 +31,20 @@ def has_other_password(image: MetadataImage, mechanism: str, user: str, password
 
 
 async def create_scram_users(
-    view: ClusterView, users: Mapping[str, str], chance: Generator
+    view: ClusterView, users: Mapping[str, str], rng: Generator
 ) -> None:
     """Create a credential for each user and each SCRAM mechanism.
 
     Args:
         users: passwords by name.
-        chance: draws the salt.
+        rng: draws the salt.
     """
     key = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
     # Kafka accepts one change of a user per request.
     for mechanism, name in _HASHES.items():
         upsertions = []
         for user, password in users.items():
-            salt = chance.randbytes(_SALT_BYTES)
+            salt = rng.randbytes(_SALT_BYTES)
             salted = hashlib.pbkdf2_hmac(name, password.encode(), salt, _ITERATIONS)
             upsertions.append(
                 {

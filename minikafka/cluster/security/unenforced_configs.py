@@ -40,15 +40,15 @@ _VALIDATORS = (_OAUTH + "DefaultJwtValidator", _OAUTH + "BrokerJwtValidator")
 _BUILDER = "principal.builder.class"
 
 
-def refuse_unenforced(listener: ClientListener, given: Mapping[str, str]) -> None:
+def refuse_unenforced_configs(listener: ClientListener, user_config: Mapping[str, str]) -> None:
     """Check the configs of a listener with TLS or SASL.
 
     Raises:
         ConfigError: a value is invalid, a name has the wrong case, or a config names a plugin.
     """
-    configs = ListenerConfigs(listener.name, (given,))
+    configs = ListenerConfigs(listener.name, (user_config,))
     prefix = configs.prefixed_name("")
-    for name, text in given.items():
+    for name, text in user_config.items():
         if name.lower().startswith(prefix):
             _check_listener_config(name, name.lower().removeprefix(prefix), text)
     _require_supported_value(configs, _BUILDER, (BROKER_KEYS[_BUILDER].default or "",))
@@ -56,11 +56,11 @@ def refuse_unenforced(listener: ClientListener, given: Mapping[str, str]) -> Non
         for name, allowed in _OF_TLS.items():
             _require_supported_value(configs, name, allowed)
     if listener.protocol.startswith("SASL_"):
-        _check_sasl(configs, given)
+        _check_sasl(configs, user_config)
 
 
-def _check_listener_config(name: str, rest: str, text: str) -> None:
-    key = BROKER_KEYS.get(rest) or BROKER_KEYS.get(rest.partition(".")[2])
+def _check_listener_config(name: str, unprefixed_name: str, text: str) -> None:
+    key = BROKER_KEYS.get(unprefixed_name) or BROKER_KEYS.get(unprefixed_name.partition(".")[2])
     if key is None:
         return
     if name != name.lower():
@@ -68,7 +68,7 @@ def _check_listener_config(name: str, rest: str, text: str) -> None:
     key.parse(text)
 
 
-def _check_sasl(configs: ListenerConfigs, given: Mapping[str, str]) -> None:
+def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> None:
     name = "sasl.enabled.mechanisms"
     enabled = configs.items(name) if configs.is_set(name) else MECHANISMS
     known = {
@@ -88,7 +88,7 @@ def _check_sasl(configs: ListenerConfigs, given: Mapping[str, str]) -> None:
         configs, "sasl.oauthbearer.jwt.validator.class", _VALIDATORS, "OAUTHBEARER"
     )
     url = (configs.text(_KEY_SET, "OAUTHBEARER") or "").strip()
-    if url and url not in map(str.strip, given.get(ALLOWED_URLS, url).split(",")):
+    if url and url not in map(str.strip, user_config.get(ALLOWED_URLS, url).split(",")):
         raise ConfigError(
             f"{url} is not allowed. Update system property '{ALLOWED_URLS}' to allow it"
         )
@@ -105,7 +105,7 @@ def _require_supported_value(
 
 
 def unread_configs(
-    given: Mapping[str, str],
+    user_config: Mapping[str, str],
     listeners: Sequence[ClientListener],
     mechanisms: Mapping[str, Collection[str]],
 ) -> list[str]:
@@ -115,8 +115,8 @@ def unread_configs(
         mechanisms: the enabled ones, by name of each listener with SASL.
     """
     opened = {listener.name for listener in listeners}
-    names = given.get("controller.listener.names", "").upper().split(",")
-    if given.get("process.roles", "").strip() == "controller":
+    names = user_config.get("controller.listener.names", "").upper().split(",")
+    if user_config.get("process.roles", "").strip() == "controller":
         names = []
     # Brokers in one process open no listener for controllers, so it needs no protection.
     closed = tuple(
@@ -124,8 +124,8 @@ def unread_configs(
     )
     return [
         name
-        for name, text in given.items()
-        if _concerns_security(name, text, given)
+        for name, text in user_config.items()
+        if _concerns_security(name, text, user_config)
         and not name.startswith(closed)
         and not any(
             _listener_reads_config(listener, mechanisms.get(listener.name, ()), name)
@@ -134,10 +134,10 @@ def unread_configs(
     ]
 
 
-def _concerns_security(name: str, text: str, given: Mapping[str, str]) -> bool:
+def _concerns_security(name: str, text: str, user_config: Mapping[str, str]) -> bool:
     """Return True for a config that can protect a listener, unless another line reports it."""
     if name in AUTHORIZER_KEYS:
-        return not given.get("authorizer.class.name")
+        return not user_config.get("authorizer.class.name")
     if name.startswith(_PREFIX):
         return (
             (".ssl." in name or ".sasl." in name)

@@ -56,33 +56,38 @@ class ContinuedLogs:
     def find_newest_replicas(
         self,
         view: ClusterView,
-        down: Collection[Storage],
+        stopped_brokers: Collection[Storage],
         disks: Disks,
         brokers: Collection[int],
-        only: Collection[TopicPartition] | None = None,
+        only_partitions: Collection[TopicPartition] | None = None,
     ) -> None:
         """Find the newest replica of each log, in the running brokers and in those that are down.
 
         Args:
             disks, brokers: those of the snapshot.
-            only: the partitions that are restored; None for all.
+            only_partitions: the partitions that are restored; None for all.
         """
         for name in self._owners if view.nodes else ():
-            self.image = _with_topic(self.image, view.image(), name, brokers)
+            self.image = _image_with_later_topic(self.image, view.image(), name, brokers)
         topics = self.image.topics
-        if only is None:
-            only = [
+        if only_partitions is None:
+            only_partitions = [
                 TopicPartition(name, number)
                 for name, topic in topics.items()
                 for number in range(len(topic.partitions))
             ]
-        for partition in sorted(partition for partition in only if partition.topic in topics):
+        for partition in sorted(
+            partition for partition in only_partitions if partition.topic in topics
+        ):
             may_have_ended = TRANSACTIONS_TOPIC in self._owners and _has_open_transaction(
                 disks, partition
             )
             if partition in self._fetched or partition.topic in self._owners or may_have_ended:
                 logs = [*view.logs(*partition).values()]
-                logs += [_open_stored_log(storage, self.image, partition) for storage in down]
+                logs += [
+                    _open_stored_log(storage, self.image, partition)
+                    for storage in stopped_brokers
+                ]
                 logs = [log for log in logs if log.topic_id == topics[partition.topic].topic_id]
                 logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
                 self._later += logs[-1:]
@@ -98,16 +103,16 @@ class ContinuedLogs:
             end = max((log.log_end_offset for _, log in replicas), default=0)
             for storage, log in replicas:
                 if log.log_end_offset == end < later.log_end_offset:  # the others catch up
-                    _extend_to_later_end(log, later, self._owners.get(topic, ()))
+                    _extend_log_to_later_end_offset(log, later, self._owners.get(topic, ()))
                 assert isinstance(storage, SavedStorage)
                 storage.logs[log.name] = log.save()
 
 
-def _with_topic(
-    image: MetadataImage, later: MetadataImage, name: str, brokers: Collection[int]
+def _image_with_later_topic(
+    image: MetadataImage, later_image: MetadataImage, name: str, brokers: Collection[int]
 ) -> MetadataImage:
     """Return the image with a topic that was created later, if `brokers` has its replicas."""
-    topic = later.topics.get(name)
+    topic = later_image.topics.get(name)
     key = (TOPIC_RESOURCE, name)
     if topic is None or name in image.topics:
         return image
@@ -121,7 +126,7 @@ def _with_topic(
         image,
         topics={**image.topics, name: replace(topic, partitions=partitions)},
         topic_names={**image.topic_names, topic.topic_id: name},
-        configs={**image.configs, key: later.configs.get(key, {})},
+        configs={**image.configs, key: later_image.configs.get(key, {})},
     )
 
 
@@ -144,18 +149,20 @@ def _open_stored_log(
     )
 
 
-def _extend_to_later_end(
-    log: PartitionLog, later: PartitionLog, names: Collection[str]
+def _extend_log_to_later_end_offset(
+    log: PartitionLog, later_log: PartitionLog, names: Collection[str]
 ) -> None:
     def skip_to(end: int) -> None:
         epoch = max(0, log.epochs.latest_epoch)
-        log.append_as_follower([*placeholders(log.log_end_offset, end, later.epochs, epoch)])
+        log.append_as_follower(
+            [*placeholders(log.log_end_offset, end, later_log.epochs, epoch)]
+        )
 
-    for batch in later.batches():
+    for batch in later_log.batches():
         if batch.base_offset >= log.log_end_offset and _should_keep_batch(batch, log, names):
             skip_to(batch.base_offset)
             log.append_as_follower([batch])
-    skip_to(later.log_end_offset)
+    skip_to(later_log.log_end_offset)
     log.flush()
     log.advance_high_watermark(log.log_end_offset)
 

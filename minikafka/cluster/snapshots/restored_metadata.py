@@ -70,7 +70,9 @@ def bump_epochs(
         name: TopicImage(
             name,
             topic.topic_id,
-            tuple(_with_epochs(partition, offset) for partition in topic.partitions),
+            tuple(
+                _with_epochs_set_to_offset(partition, offset) for partition in topic.partitions
+            ),
         )
         for name, topic in image.topics.items()
     }
@@ -83,7 +85,7 @@ def bump_epochs(
     )
 
 
-def _with_epochs(partition: PartitionImage, offset: Offset) -> PartitionImage:
+def _with_epochs_set_to_offset(partition: PartitionImage, offset: Offset) -> PartitionImage:
     return replace(partition, leader_epoch=offset, partition_epoch=offset)
 
 

@@ -136,7 +136,7 @@ class Snapshots:
         nodes = self._brokers.nodes
         if (
             previous is None
-            or not self._descends_from(previous)
+            or not self._state_descends_from_snapshot(previous)
             or previous.fault_count != self._fault_count()
             or previous.marks.keys() != marks.keys()
         ):
@@ -151,7 +151,7 @@ class Snapshots:
                 storage.replace_log(str(partition), hosting.memory_storage(broker), state)
         return previous.disks
 
-    def _descends_from(self, saved: SavedCluster) -> bool:
+    def _state_descends_from_snapshot(self, saved: SavedCluster) -> bool:
         """Return False if another snapshot was restored, so equal offsets may hide a change."""
         return saved.number == self._last_restored or saved.number > self._saves_at_restore
 
@@ -185,7 +185,7 @@ class Snapshots:
         async with self._restoring:
             await self._restore(from_snapshot(snapshot), keep_clients)
 
-    async def _restore(self, snapshot: SavedCluster, keep: bool) -> None:
+    async def _restore(self, snapshot: SavedCluster, keep_clients: bool) -> None:
         from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
         from minikafka.cluster.snapshots.rewinding import can_rewind
 
@@ -193,29 +193,33 @@ class Snapshots:
         hosting = snapshot.hosting
         await self._end_faults(hosting)
         members = self._running_members(snapshot)
-        if not keep:
+        if not keep_clients:
             members.intersection_update(snapshot.members)
             self._provisional.clear()
-        groups, problems = self._running_groups(snapshot, members if keep else ())
+        groups, problems = self._running_groups(snapshot, members if keep_clients else ())
         clients = [*snapshot.clients, *(n.broker.clients for n in brokers.nodes.values())]
-        continued = ContinuedLogs(snapshot.image, groups, clients if keep else ())
+        continued_logs = ContinuedLogs(snapshot.image, groups, clients if keep_clients else ())
         in_place = (
             self._fault_count() == self._faults_at_restart
-            and self._descends_from(snapshot)
+            and self._state_descends_from_snapshot(snapshot)
             and can_rewind(brokers, snapshot)
         )
         self._restores += 1
         self._last_restored = 0  # in case this restore is interrupted
         self._saves_at_restore = self._saves
         await (self._restore_in_place if in_place else self._restore_by_restart)(
-            snapshot, continued, members, keep
+            snapshot, continued_logs, members, keep_clients
         )
         self._last_restored = snapshot.number
         for problem in problems:
             warnings.warn(problem, stacklevel=1)
 
     async def _restore_in_place(
-        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+        self,
+        snapshot: SavedCluster,
+        continued_logs: ContinuedLogs,
+        members: set[Member],
+        keep_clients: bool,
     ) -> None:
         from minikafka.cluster.snapshots.rewinding import rewind
 
@@ -225,13 +229,13 @@ class Snapshots:
         for server in servers:
             server.hold()
         try:
-            for broker in () if keep else brokers.nodes:
+            for broker in () if keep_clients else brokers.nodes:
                 brokers.connections.end_all(broker, "the cluster was restored")
-            offset = await rewind(brokers, snapshot, continued, keep)
+            offset = await rewind(brokers, snapshot, continued_logs, keep_clients)
             await self._waits.wait_until(
                 lambda: all(node.broker.image.offset >= offset for node in nodes)
             )
-            await self._remove_other_members(snapshot, members)
+            await self._remove_other_group_members(snapshot, members)
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
         finally:
@@ -239,13 +243,19 @@ class Snapshots:
                 server.release()
 
     async def _restore_by_restart(
-        self, snapshot: SavedCluster, continued: ContinuedLogs, members: set[Member], keep: bool
+        self,
+        snapshot: SavedCluster,
+        continued_logs: ContinuedLogs,
+        members: set[Member],
+        keep_clients: bool,
     ) -> None:
         brokers = self._brokers
         hosting = snapshot.hosting
         self._faults_at_restart = self._fault_count()
         down = [hosting.storage(broker) for broker in self._stopped_brokers()]
-        continued.find_newest_replicas(brokers.view, down, snapshot.disks, snapshot.registered)
+        continued_logs.find_newest_replicas(
+            brokers.view, down, snapshot.disks, snapshot.registered
+        )
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
         machines += [
             self._stored_quorum_machine(hosting, broker) for broker in self._stopped_brokers()
@@ -262,9 +272,9 @@ class Snapshots:
         try:
             for broker in sorted(brokers.nodes):
                 node = brokers.nodes.pop(broker)
-                await (node.kill_broker(keep) if broker in reused else node.kill())
+                await (node.kill_broker(keep_clients) if broker in reused else node.kill())
             brokers.rotated_keys.clear()
-            self._restore_disks_and_metadata(snapshot, machines, continued)
+            self._restore_disks_and_metadata(snapshot, machines, continued_logs)
             for replicas in former:
                 replicas.release()
             for broker in snapshot.running:
@@ -272,7 +282,7 @@ class Snapshots:
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
             await self._wait_until_ready(snapshot)
-            await self._remove_other_members(snapshot, members)
+            await self._remove_other_group_members(snapshot, members)
         finally:
             for node in reused.values():
                 await node.reset_connections()
@@ -353,11 +363,14 @@ class Snapshots:
             hosting.directory_id(broker),
             self._brokers.first_voters,
             hosting.storage(broker),
-            self._brokers.next_seeds(broker),
+            self._brokers.seeds_for_next_start(broker),
         )
 
     def _restore_disks_and_metadata(
-        self, snapshot: SavedCluster, machines: list[QuorumMachine], continued: ContinuedLogs
+        self,
+        snapshot: SavedCluster,
+        machines: list[QuorumMachine],
+        continued_logs: ContinuedLogs,
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.snapshots.restored_metadata import (
@@ -373,14 +386,14 @@ class Snapshots:
         offset = max(snapshot.image.offset, *ends) + len(snapshot.brokers) + 1
         epoch = max(snapshot.image.epoch, *(machine.epoch for machine in machines))
         image = bump_epochs(
-            fence_all_except(continued.image, snapshot.registered),
+            fence_all_except(continued_logs.image, snapshot.registered),
             offset,
             {
-                broker: incarnation_id(self._brokers.next_seeds(broker))
+                broker: incarnation_id(self._brokers.seeds_for_next_start(broker))
                 for broker in snapshot.registered
             },
         )
-        continued.write(hosting.storage, image)
+        continued_logs.write(hosting.storage, image)
         checkpoint = metadata_checkpoint(image, epoch, snapshot.voters, hosting.clock.wall_ms())
         for broker in snapshot.brokers:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
@@ -400,7 +413,9 @@ class Snapshots:
             node = self._brokers.nodes[broker]
             await node.run_in_context(node.wait_until_ready(deadline))
 
-    async def _remove_other_members(self, snapshot: SavedCluster, members: set[Member]) -> None:
+    async def _remove_other_group_members(
+        self, snapshot: SavedCluster, members: set[Member]
+    ) -> None:
         """Remove the other members, because a rebalance would wait for them.
 
         A member that joined after the snapshot may belong to an application that was slow to start,

@@ -63,16 +63,16 @@ def can_rewind(brokers: Brokers, saved: SavedCluster) -> bool:
     )
 
 
-def _is_rewindable(broker: Broker, newest: MetadataImage) -> bool:
+def _is_rewindable(broker: Broker, newest_image: MetadataImage) -> bool:
     # Quotas, client metrics and share groups have state that is in no log.
     return (
-        broker.image.offset == newest.offset
+        broker.image.offset == newest_image.offset
         and broker.lifecycle.is_unfenced
         and not broker.config.metadata_apply_delay_ms
         and broker.quotas is None
         and "telemetry" not in vars(broker)
         and "shares" not in vars(broker)
-        and SHARE_STATE_TOPIC not in newest.topics
+        and SHARE_STATE_TOPIC not in newest_image.topics
     )
 
 
@@ -104,7 +104,7 @@ def _is_same_except_epochs(old: TopicImage, new: TopicImage | None) -> bool:
 
 
 async def rewind(
-    brokers: Brokers, saved: SavedCluster, continued: ContinuedLogs, keep_clients: bool
+    brokers: Brokers, saved: SavedCluster, continued_logs: ContinuedLogs, keep_clients: bool
 ) -> int:
     """Put the changed logs back; return the metadata offset at which the brokers serve them.
 
@@ -114,10 +114,10 @@ async def rewind(
         _interrupt_clients(node, keep_clients)
     changed = changed_partitions(saved.marks, log_marks(brokers.nodes))
     changed.update(_classic_group_partitions(brokers))
-    continued.find_newest_replicas(
-        brokers.view, (), saved.disks, saved.registered, only=changed
+    continued_logs.find_newest_replicas(
+        brokers.view, (), saved.disks, saved.registered, only_partitions=changed
     )
-    kept = continued.image.topics
+    kept = continued_logs.image.topics
     partitions = sorted(partition for partition in changed if partition.topic in kept)
     image = brokers.view.image()
     dropped = []
@@ -129,7 +129,7 @@ async def rewind(
             saved.hosting.memory_storage(broker).replace_log(
                 name, source, source.logs.get(name)
             )
-    continued.write(saved.hosting.storage, image)
+    continued_logs.write(saved.hosting.storage, image)
     for log in dropped:
         log.release()
     records = tuple(_rewind_metadata_records(image, kept, partitions))
@@ -145,12 +145,12 @@ def _interrupt_clients(node: Node, keep_clients: bool) -> None:
     node.fail_pending_calls()
     for server in node.client_servers:
         for connection in server.connections:
-            if not (keep_clients and connection.is_at_rest):
+            if not (keep_clients and connection.is_open_and_idle):
                 connection.abort("the cluster was restored")
     broker.fetch_sessions.close_consumers()
     broker.groups.internal_topics.refused.clear()
     # Otherwise retention would delete records with old timestamps during an arbitrary test.
-    broker.work.restart_periods()
+    broker.work.restart_periodic_timers()
 
 
 def _classic_group_partitions(brokers: Brokers) -> Iterator[TopicPartition]:

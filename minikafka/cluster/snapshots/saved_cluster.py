@@ -112,7 +112,9 @@ def changed_partitions(before: LogMarks, after: LogMarks) -> set[TopicPartition]
     return changed
 
 
-def with_changes(base: SavedCluster, before: SavedCluster, after: SavedCluster) -> SavedCluster:
+def apply_snapshot_difference(
+    base: SavedCluster, before: SavedCluster, after: SavedCluster
+) -> SavedCluster:
     """Return `base` with the changes from `before` to `after`. Do not use `base` afterwards.
 
     The same brokers must be running in all three. A changed topic is taken from `after` as a whole.
@@ -125,7 +127,7 @@ def with_changes(base: SavedCluster, before: SavedCluster, after: SavedCluster) 
     for broker, old in base.marks.items():
         new = after.marks[broker]
         partitions = [partition for partition in old | new if partition.topic in topics]
-        marks[broker] = _with_entries(old, new, partitions)
+        marks[broker] = _copy_with_keys_from(old, new, partitions)
         source = after.disks.storages[broker]
         for name in map(str, partitions):
             base.disks.storages[broker].replace_log(name, source, source.logs.get(name))
@@ -135,7 +137,7 @@ def with_changes(base: SavedCluster, before: SavedCluster, after: SavedCluster) 
         base,
         marks=marks,
         image=_merged_image(base.image, before.image, after.image, topics),
-        members=_with_entries(base.members, after.members, members),
+        members=_copy_with_keys_from(base.members, after.members, members),
         given=configured.given,
         configs=configured.configs,
     )
@@ -148,11 +150,11 @@ def _merged_image(
     for name in MetadataContent.__struct_fields__:
         original, old, new = (getattr(image, name) for image in (base, before, after))
         if isinstance(new, Mapping):
-            fields[name] = _with_entries(original, new, _changed_keys(old, new))
-    fields["topics"] = _with_entries(base.topics, after.topics, topics)
+            fields[name] = _copy_with_keys_from(original, new, _changed_keys(old, new))
+    fields["topics"] = _copy_with_keys_from(base.topics, after.topics, topics)
     fields["topic_names"] = {topic.topic_id: name for name, topic in fields["topics"].items()}
     resources = [(TOPIC_RESOURCE, name) for name in topics]
-    fields["configs"] = _with_entries(fields["configs"], after.configs, resources)
+    fields["configs"] = _copy_with_keys_from(fields["configs"], after.configs, resources)
     return replace(
         base, **fields, acls=base.acls if have_same_acls(before, after) else after.acls
     )
@@ -167,7 +169,7 @@ def _changed_keys(old: Mapping[Any, Any], new: Mapping[Any, Any]) -> list[Any]:
     return [key for key in {**old, **new} if old.get(key) != new.get(key)]
 
 
-def _with_entries(
+def _copy_with_keys_from(
     original: Mapping[Any, Any], new: Mapping[Any, Any], keys: Collection[Any]
 ) -> dict[Any, Any]:
     """Return a copy of `original` in which these keys are as in `new`, or absent as there."""

@@ -119,7 +119,7 @@ class ClusterClock:
             # expire.
             await self._wait_until_idle()
             for node in self._nodes.values():
-                node.broker.cleaner.before_advance()
+                node.broker.cleaner.before_clock_advance()
             skipped_ms = 0
             for step in range(1, STEPS_MAX + 1):
                 for node in self._nodes.values():
@@ -178,7 +178,7 @@ async def run_periodic_checks(broker: Broker) -> None:
     broker.cleaner.run_retention()
     broker.cleaner.expire_producers()
     for runner in _coordinators(broker):
-        runner.check_now()
+        runner.run_periodic_checks_now()
     await broker.cleaner.clean()
 
 

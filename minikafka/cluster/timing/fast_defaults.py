@@ -51,12 +51,15 @@ _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
 
 
 def fast_defaults(
-    given: Mapping[str, ConfigInput], defaults: str | None = None, *, failover: bool = True
+    user_config: Mapping[str, ConfigInput],
+    defaults: str | None = None,
+    *,
+    failover: bool = True,
 ) -> dict[str, ConfigInput]:
     """Return the configs that replace Kafka's defaults.
 
     Args:
-        given: the configs of the user, which have precedence.
+        user_config: the configs of the user, which have precedence.
         defaults: "kafka" replaces none.
         failover: True for a cluster whose clock stops while its brokers cannot run.
 
@@ -68,19 +71,21 @@ def fast_defaults(
     configs = {
         name: value
         for name, value in _GROUPS_SOONER.items()
-        if _meets_lower_bound(name, value, given)
+        if _meets_lower_bound(name, value, user_config)
     }
     for group in _FAILOVER_SOONER if failover else ():
-        if not any(name in given for name in group):
+        if not any(name in user_config for name in group):
             configs.update(group)
     return configs
 
 
-def _meets_lower_bound(name: str, value: ConfigInput, given: Mapping[str, ConfigInput]) -> bool:
+def _meets_lower_bound(
+    name: str, value: ConfigInput, user_config: Mapping[str, ConfigInput]
+) -> bool:
     """Return False if the user's lower bound rules out the value, so that Kafka's default holds."""
     *kind, rest = name.split(".", 2)
     bound = ".".join([*kind, "min", rest])
-    if bound not in given or bound not in BROKER_KEYS:
+    if bound not in user_config or bound not in BROKER_KEYS:
         return True
-    lowest = BROKER_KEYS[bound].parse(config_text(given[bound]))
+    lowest = BROKER_KEYS[bound].parse(config_text(user_config[bound]))
     return isinstance(lowest, int) and lowest <= int(value)

@@ -80,12 +80,12 @@ class LoopWatch:
                 self._is_answered = False
                 seconds_at = {}
                 with suppress(RuntimeError):  # the loop is closed
-                    self._loop.call_soon_threadsafe(self._answer_probe)
-            elif line := self._blocking_line():
+                    self._loop.call_soon_threadsafe(self._mark_loop_responsive)
+            elif line := self._find_blocking_source_line():
                 seconds_at[line] = seconds_at.get(line, 0.0) + pause_s
                 self._record_blocking_call(seconds_at[line], line)
 
-    def _blocking_line(self) -> str | None:
+    def _find_blocking_source_line(self) -> str | None:
         # The frames change while they are read, and the test may have mocked what reads the
         # source. An exception in this thread would fail the test, only for the sake of a hint.
         try:
@@ -93,7 +93,7 @@ class LoopWatch:
         except Exception:  # noqa: BLE001
             return "an unknown line"
 
-    def _answer_probe(self) -> None:
+    def _mark_loop_responsive(self) -> None:
         self._is_answered = True
         self.time.catch_up()
 

@@ -190,7 +190,7 @@ class ClusterView:
             records += self.record_cache.decode(topic_partition, batches, log.log_start_offset)
         return records
 
-    def committed_everywhere(self, topic: str) -> Callable[[], bool]:
+    def isr_caught_up_predicate(self, topic: str) -> Callable[[], bool]:
         """Return a predicate: True when the ISRs have reached the current high watermarks."""
         watermarks = {
             partition: max(

@@ -65,7 +65,7 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
     return condition
 
 
-def group_has_members(cluster: ConditionSource, name: str, members: int) -> Condition:
+def group_members_condition(cluster: ConditionSource, name: str, members: int) -> Condition:
     """Return a `Condition` for a group with this many members and a stable assignment."""
 
     def condition() -> str | None:
@@ -83,7 +83,7 @@ def group_has_members(cluster: ConditionSource, name: str, members: int) -> Cond
     return condition
 
 
-def group_has_consumed(cluster: ConditionSource, name: str) -> Condition:
+def group_consumed_condition(cluster: ConditionSource, name: str) -> Condition:
     """Return a `Condition` for a group that has committed every record of its topics."""
     finder = cluster.record_finder()
 

@@ -140,8 +140,10 @@ class Group:
 class GroupSource(Protocol):
     """The source for `read_group`: the brokers of this process, or a Kafka cluster over TCP."""
 
-    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
-        """Return a broker's response, in at most version `highest`."""
+    def ask(
+        self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
+    ) -> Any:
+        """Return a broker's response, in at most version `max_version`."""
         ...
 
     def group_coordinator(self, group_id: str) -> int | None:
@@ -183,7 +185,7 @@ def listed_groups(source: GroupSource, broker_id: int) -> Sequence[Any]:
     return list(response.groups)
 
 
-def groups_at(
+def read_groups_of_coordinator(
     source: GroupSource, broker_id: int, *, members: bool = True, offsets: bool = True
 ) -> list[Group]:
     """Return the groups that a broker coordinates.
@@ -217,16 +219,16 @@ def _describe_group(
 
 
 def _describe_members(
-    source: GroupSource, broker_id: int, name: str, kind: str
+    source: GroupSource, broker_id: int, name: str, group_type: str
 ) -> tuple[GroupMember, ...]:
-    key = _DESCRIBED_BY.get(kind, ApiKey.DESCRIBE_GROUPS)
+    key = _DESCRIBED_BY.get(group_type, ApiKey.DESCRIBE_GROUPS)
     wanted = "groups" if key is ApiKey.DESCRIBE_GROUPS else "group_ids"
     shape: Shape = {wanted: [name], "include_authorized_operations": False}
     (described,) = source.ask(broker_id, key, shape).groups
     if described.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return ()  # the group was deleted after the broker listed it
     _raise_if_error(described)
-    if kind == "streams":
+    if group_type == "streams":
         return tuple(
             _to_group_member(
                 member,
@@ -309,11 +311,11 @@ def _group_offsets(
 
 
 def _offset_with_lag(
-    committed: int | None, metadata: str, span: tuple[int, int] | None
+    committed: int | None, metadata: str, offset_range: tuple[int, int] | None
 ) -> GroupOffset:
-    if span is None:
+    if offset_range is None:
         return GroupOffset(committed, metadata, None, None)
-    start, end = span
+    start, end = offset_range
     # A group may commit an offset above the high watermark; its lag is 0.
     return GroupOffset(
         committed, metadata, end, max(0, end - (start if committed is None else committed))

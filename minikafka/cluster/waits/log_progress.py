@@ -48,12 +48,12 @@ class LogChunk(NamedTuple):
 class LogSource(Protocol):
     """The logs of a cluster. Each method may raise `KafkaError`."""
 
-    def readable(self, topic: str) -> Sequence[ReadableRange | None]:
+    def readable_ranges(self, topic: str) -> Sequence[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         ...
 
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
-        """Read at least one batch, from an offset in the range that `readable` has returned."""
+        """Read at least one batch, from an offset in the range that `readable_ranges` has returned."""
         ...
 
 
@@ -95,19 +95,21 @@ class RecordsCondition:
         keep: keep the batches, so that `records` does not read them again.
     """
 
-    def __init__(self, source: LogSource, topic: str, count: int, *, keep: bool = True) -> None:
+    def __init__(
+        self, source: LogSource, topic: str, count: int, *, keep_records: bool = True
+    ) -> None:
         self._source = source
         self._topic = topic
         self._count = count
-        self._keep = keep
+        self._keep = keep_records
         self._cursors: dict[int, _Cursor] = {}
         self._read_bytes = 0
 
     def __call__(self) -> str | None:
         """Count the new records; return None if there are enough."""
         self._cursors = {
-            number: self._cursor(TopicPartition(self._topic, number), offsets)
-            for number, offsets in enumerate(self._source.readable(self._topic))
+            partition_index: self._cursor(TopicPartition(self._topic, partition_index), offsets)
+            for partition_index, offsets in enumerate(self._source.readable_ranges(self._topic))
         }
         cursors = self._cursors.values()
         # Offsets are an upper bound. If they are too few, reading only improves the message.
@@ -180,7 +182,7 @@ class RecordFinder:
         """Return True if a consumer would get a record; None if that takes another check."""
         topic, number = partition
         if topic not in self._ranges:
-            self._ranges[topic] = dict(enumerate(self._source.readable(topic)))
+            self._ranges[topic] = dict(enumerate(self._source.readable_ranges(topic)))
         start, end, history = _require_leader(partition, self._ranges[topic].get(number))
         offset = start if committed is None else max(start, committed)
         search = self._searches.get(partition)
@@ -229,13 +231,13 @@ class RecordCounter:
         self._ranges: dict[str, dict[int, ReadableRange | None]] = {}
         self._left_bytes = CHECK_BYTES_MAX
 
-    def __call__(self, topic: str, number: int) -> RecordCount | None:
+    def __call__(self, topic: str, partition_index: int) -> RecordCount | None:
         """Return the count for a partition, or None if the partition cannot be read."""
-        partition = TopicPartition(topic, number)
+        partition = TopicPartition(topic, partition_index)
         try:
             if topic not in self._ranges:
-                self._ranges[topic] = dict(enumerate(self._source.readable(topic)))
-            offsets = _require_leader(partition, self._ranges[topic].get(number))
+                self._ranges[topic] = dict(enumerate(self._source.readable_ranges(topic)))
+            offsets = _require_leader(partition, self._ranges[topic].get(partition_index))
             cursor = _Cursor(partition, offsets, offsets.start)
             while cursor.unread and self._left_bytes > 0:
                 self._left_bytes -= cursor.advance(self._source, _COUNT_BYTES).size_bytes

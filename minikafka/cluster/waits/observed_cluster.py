@@ -19,7 +19,12 @@ from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.fetched_records import without_aborted
 from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.conditions import ReplicaSet
-from minikafka.cluster.waits.group_view import Group, committed_offsets, groups_at, read_group
+from minikafka.cluster.waits.group_view import (
+    Group,
+    committed_offsets,
+    read_group,
+    read_groups_of_coordinator,
+)
 from minikafka.cluster.waits.log_progress import (
     LogChunk,
     ReadableRange,
@@ -57,7 +62,9 @@ class ObservedCluster:
         source = LocalGroups(self._view)
         brokers = sorted(self._view.nodes) if coordinator is None else [coordinator]
         groups = [
-            group for broker in brokers for group in groups_at(source, broker, members=members)
+            group
+            for broker in brokers
+            for group in read_groups_of_coordinator(source, broker, members=members)
         ]
         return sorted(groups, key=lambda group: group.name)
 
@@ -68,7 +75,7 @@ class ObservedCluster:
             message = f"a partition of {OFFSETS_TOPIC} has no running leader"
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
 
-    def has_positions(self, name: str, members: int) -> bool:
+    def members_have_fetch_positions(self, name: str, members: int) -> bool:
         """Return True if a stable group has this many members, each with all of its positions.
 
         A fetch names no group, only a client id. If connected members of several groups share
@@ -89,7 +96,7 @@ class ObservedCluster:
         readers = Counter(
             (member.client_id, partition)
             for broker in nodes
-            for listed in groups_at(source, broker, offsets=False)
+            for listed in read_groups_of_coordinator(source, broker, offsets=False)
             for member in listed.members
             if (listed.name, member.member_id)
             in nodes[listed.coordinator].broker.groups.connected
@@ -126,7 +133,7 @@ class ObservedCluster:
         """Return a new finder for the logs of the cluster."""
         return RecordFinder(self)
 
-    def readable(self, topic: str) -> list[ReadableRange | None]:
+    def readable_ranges(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         return [
             None if leader is None else _readable_range(leader)
@@ -175,10 +182,12 @@ class LocalGroups:
         self._view = view
         self._spans: dict[str, Sequence[tuple[int, int] | None]] = {}
 
-    def ask(self, broker_id: int, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+    def ask(
+        self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
+    ) -> Any:
         """Return the response of a broker's handler to a request that never waits."""
         broker = self._view.nodes[broker_id].broker
-        version = SERVED[key].max if highest is None else highest
+        version = SERVED[key].max if max_version is None else max_version
         request = build_request(key, version, shape)
         context = RequestContext(
             broker, version, CLIENT_ID, 0, received_ms=broker.clock.monotonic_ms()

@@ -35,13 +35,13 @@ _USUAL = frozenset({ErrorCode.MEMBER_ID_REQUIRED})
 def summary(
     state: Overview,
     groups: Iterable[Group],
-    count: CountRecords,
+    count_records: CountRecords,
     groups_error: Exception | None = None,
 ) -> str:
     """Return brokers, topics and groups, in at most `LINES_MAX` lines.
 
     Args:
-        count: returns the number of records of a partition, or None without a leader.
+        count_records: returns the number of records of a partition, or None without a leader.
         groups_error: the reason why `groups` may be incomplete.
     """
     lines = _format_brokers(state)
@@ -49,7 +49,7 @@ def summary(
         return "\n".join(lines)
     own = [topic for topic in state.topics.values() if not topic.internal]
     for topic in own:
-        lines += _format_topic(topic, count)
+        lines += _format_topic(topic, count_records)
     if not own:
         lines.append("no topics")
     if groups_error is not None:
@@ -89,9 +89,10 @@ def _format_brokers(state: Overview) -> list[str]:
     return [line]
 
 
-def _format_topic(topic: TopicState, count: CountRecords) -> list[str]:
+def _format_topic(topic: TopicState, count_records: CountRecords) -> list[str]:
     records = {
-        state.partition: count(topic.name, state.partition) for state in topic.partitions
+        state.partition: count_records(topic.name, state.partition)
+        for state in topic.partitions
     }
 
     def display_priority(state: PartitionState) -> tuple[bool, bool, int]:

@@ -11,8 +11,8 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import Attempts, Condition, Countdown, default_timeout_s
 from minikafka.cluster.waits.conditions import (
     all_in_sync,
-    group_has_consumed,
-    group_has_members,
+    group_consumed_condition,
+    group_members_condition,
     predicate_condition,
 )
 from minikafka.core.base.arguments import checks_arguments
@@ -130,9 +130,11 @@ class Waits:
         now = self._brokers.hosting.time.time
         observed = self._observed
         deadline = now() + self.timeout_or_default(timeout)
-        unstable = group_has_members(observed, name, members)
+        unstable = group_members_condition(observed, name, members)
         await self._wait_for(unstable, timeout, _GROUP_REST_S)
-        ready = predicate_condition(lambda: observed.has_positions(name, members))
+        ready = predicate_condition(
+            lambda: observed.members_have_fetch_positions(name, members)
+        )
         try:
             await self._wait_for(
                 ready, min(self.timeout_or_default(None) / 2, deadline - now()), _GROUP_REST_S
@@ -155,7 +157,7 @@ class Waits:
             TimeoutError: the message names the partitions that are left.
             ValueError: it is a share group, which commits no offsets.
         """
-        await self._wait_for(group_has_consumed(self._observed, name), timeout)
+        await self._wait_for(group_consumed_condition(self._observed, name), timeout)
 
     async def wait_for_records(
         self, topic: str, count: int, timeout: float | None = None
@@ -181,7 +183,7 @@ class Waits:
         from minikafka.cluster.waits.log_progress import RecordsCondition
 
         await self._wait_for(
-            RecordsCondition(self._observed, topic, count, keep=False), timeout
+            RecordsCondition(self._observed, topic, count, keep_records=False), timeout
         )
 
     async def wait_in_sync(
@@ -202,10 +204,10 @@ class Waits:
         """Wait until the cluster changes, but no longer than a few milliseconds."""
         await self._changes.wait(timeout, self._brokers.hosting.time)
 
-    async def before_next_check(self, attempts: Attempts, countdown: Countdown) -> None:
+    async def sleep_until_next_check(self, attempts: Attempts, countdown: Countdown) -> None:
         """Sleep until a wait in another thread should check its condition again."""
         countdown.update()
-        await self._changes.before_next_check(attempts, self._brokers.hosting.time)
+        await self._changes.sleep_until_next_check(attempts, self._brokers.hosting.time)
 
     def start_countdown(self, seconds: float) -> Countdown:
         """Start the countdown of a wait in another thread."""

@@ -41,11 +41,11 @@ async def ended_certificate(simulation: Simulation, draws: Random) -> None:
     node = brokers_of(simulation.cluster).view.nodes[broker.id]
     simulation.faults += 1
     simulation.note(f"the certificate of broker {broker.id} has ended")
-    node.certificate_has_ended = True
+    node.certificate_has_expired = True
     try:
         await asyncio.sleep(draws.uniform(1, 6))
     finally:
-        node.certificate_has_ended = False
+        node.certificate_has_expired = False
 
 
 SECURITY_KINDS = (expired_tokens, ended_certificate)

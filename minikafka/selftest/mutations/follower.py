@@ -6,7 +6,7 @@ from typing import Any
 
 from minikafka.broker.apis import k01_fetch
 from minikafka.broker.fetch import fetch_operation, fetch_targets
-from minikafka.broker.replicas.replica_fetcher import Followed, ReplicaFetcher
+from minikafka.broker.replicas.replica_fetcher import FollowedPartition, ReplicaFetcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.replication.follower import PartitionFollower
@@ -59,7 +59,7 @@ def _advances_watermark_before_truncating(
 
 def _accepts_stale_fetch_responses() -> list[Patch]:
     always = property(lambda self: 0, lambda self, number: None)
-    return [(Followed, "valid_from", always)]
+    return [(FollowedPartition, "valid_from", always)]
 
 
 @wrapping(PartitionFollower, "on_records")

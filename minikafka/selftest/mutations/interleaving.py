@@ -8,7 +8,7 @@ from typing import Any
 from minikafka.broker.apis import k27_write_txn_markers
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
 from minikafka.broker.coordinators.transaction_registry import ProducerIds
-from minikafka.broker.coordinators.transaction_verification import Unverified
+from minikafka.broker.coordinators.transaction_verification import UnverifiedTransaction
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import ProducerStates
 from minikafka.selftest.mutations.compaction import replace_unchecked
@@ -56,7 +56,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "verified-once": transactional(
         "a leader appends a verified batch although its transaction has ended meanwhile",
         ("T5", "T3", "L6"),
-        returning(Unverified, "check_not_ended", None),
+        returning(UnverifiedTransaction, "check_not_ended", None),
         ("awkward_producer", "application_pause"),
         ancestor="KIP-890",
     ),

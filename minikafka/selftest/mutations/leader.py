@@ -210,7 +210,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M42": restless(
         "a new leader returns its high watermark as the latest offset before it has the true one",
         ("R8",),
-        returning(k02_list_offsets, "_watermark_lags", False),
+        returning(k02_list_offsets, "_high_watermark_may_be_stale", False),
         ("flap", "kill", "slow_link"),
         ancestor="KIP-207",
     ),

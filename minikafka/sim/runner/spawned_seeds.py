@@ -54,7 +54,7 @@ class SpawnedSeed:
             stdout=subprocess.PIPE,
             stderr=2,
             env=order["environment"],
-            **system.detached_options(),
+            **system.detached_popen_options(),
         )
         self._reader = threading.Thread(
             target=self._send_job_and_read_output, args=(order, asked, on_end), daemon=True

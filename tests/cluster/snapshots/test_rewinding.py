@@ -31,13 +31,13 @@ def spy(monkeypatch, owner, method):
 def test_reset_neither_opens_nor_copies_untouched_logs(kafka, monkeypatch):
     kafka.produce("untouched", b"kept")
     resets = Resets(kafka)
-    with resets.cleaned(lambda: True):
+    with resets.clean_up_after_test(lambda: True):
         kafka.crash(2)  # only this reset restarts the brokers
-    with resets.cleaned(lambda: True):
+    with resets.clean_up_after_test(lambda: True):
         opened = spy(monkeypatch, PartitionLog, "__init__")
         copied = spy(monkeypatch, PartitionLog, "save")
     for _ in range(3):
-        with resets.cleaned(lambda: True):
+        with resets.clean_up_after_test(lambda: True):
             assert kafka.produce("orders", b"tea")[0].offset == 0
             kafka.create_topic("own")
             commit_offset(kafka, "billing", "orders", 1)
@@ -53,7 +53,7 @@ def test_tests_without_kafka_share_one_snapshot(kafka, monkeypatch):
     restores = spy(monkeypatch, Snapshots, "_restore")
     resets = Resets(kafka)
     for _ in range(10):
-        with resets.cleaned(resets.has_changed):
+        with resets.clean_up_after_test(resets.has_changed):
             pass
     assert (len(saves), len(restores)) == (1, 0)
 

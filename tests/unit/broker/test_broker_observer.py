@@ -52,11 +52,11 @@ class Watched(LocalHosting):
         super().__init__(Network(loop, "tcp"), clock, Seeds(1))
         self.listeners: dict[int, Listener] = {}
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return the usual place."""
         listener: Any = self.listeners.setdefault(broker, Listener())
         observer: BrokerObserver = listener
-        return replace(super().place(broker, listeners), observer=observer)
+        return replace(super().locate_broker(broker, listeners), observer=observer)
 
 
 async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:

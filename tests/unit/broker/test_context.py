@@ -56,7 +56,7 @@ def test_without_an_authorizer_everything_is_allowed() -> None:
     """The operations are those that have a meaning for the type."""
     context = context_of(None)
     assert context.may(Operation.ALTER, ResourceType.CLUSTER, "kafka-cluster")
-    assert context.may_any(Operation.WRITE, ResourceType.TOPIC)
+    assert context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC)
     context.require(Operation.READ, ResourceType.GROUP, "g")
     assert context.authorized_operations(ResourceType.GROUP, "g") == 0b1101_0100_1000
 
@@ -65,8 +65,8 @@ def test_request_context_delegates_permissions_to_the_authorizer() -> None:
     """It gets the user and the address of the client."""
     context = context_of(ReadsOnly())
     context.require(Operation.READ, ResourceType.TOPIC, "t")
-    assert context.may_any(Operation.READ, ResourceType.TOPIC)
-    assert not context.may_any(Operation.WRITE, ResourceType.TOPIC)
+    assert context.may_on_any_resource(Operation.READ, ResourceType.TOPIC)
+    assert not context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC)
     assert context.authorized_operations(ResourceType.TOPIC, "t") == 1 << Operation.READ
 
 

@@ -10,7 +10,7 @@ from aiokafka import AIOKafkaProducer
 
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.testcontainers import KafkaContainer, RedpandaContainer
-from minikafka.testcontainers.container_settings import release_of, script_variables
+from minikafka.testcontainers.container_settings import kafka_release_of_image, script_variables
 
 pytestmark = pytest.mark.realtime
 
@@ -92,7 +92,7 @@ def test_calls_that_need_docker_say_so(tmp_path):
     ],
 )
 def test_image_tag_selects_the_release(image, release):
-    assert release_of(image) == release
+    assert kafka_release_of_image(image) == release
 
 
 CONFTEST = """

@@ -74,7 +74,7 @@ class ConnectionFactory(web.Server):
             full = HttpError(UNAVAILABLE, ErrorCode.THROTTLING_QUOTA_EXCEEDED, message)
             body = self.refusal(full).body
             assert isinstance(body, bytes)
-            return _Full(body)
+            return _ServerFullProtocol(body)
         return _Connection(self, loop=self._loop, **self._kwargs)
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
@@ -150,7 +150,7 @@ class _Connection(web.RequestHandler):
         return response
 
 
-class _Full(asyncio.Protocol):
+class _ServerFullProtocol(asyncio.Protocol):
     """Answers a connection above the limit with 503, and closes it."""
 
     def __init__(self, body: bytes) -> None:

@@ -93,9 +93,11 @@ def bad_request(message: str) -> HttpError:
     return HttpError(BAD_REQUEST, ErrorCode.INVALID_REQUEST, message)
 
 
-def unknown_broker(broker: int, known: Iterable[int]) -> HttpError:
+def unknown_broker(broker: int, known_brokers: Iterable[int]) -> HttpError:
     """Return the 404 for a broker id that the cluster does not have."""
-    message = f"there is no broker {broker}; the cluster has {', '.join(map(str, known))}"
+    message = (
+        f"there is no broker {broker}; the cluster has {', '.join(map(str, known_brokers))}"
+    )
     return HttpError(NOT_FOUND, ErrorCode.BROKER_ID_NOT_REGISTERED, message)
 
 

@@ -5,7 +5,11 @@ from __future__ import annotations
 import ssl
 
 from minikafka.broker.net.tls.keystores import read_keystore, read_truststore
-from minikafka.broker.net.tls.server_context import limit_versions, load_key, load_trusted
+from minikafka.broker.net.tls.server_context import (
+    limit_tls_versions,
+    load_key,
+    load_trusted_certificates,
+)
 from minikafka.core.base.config import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 
@@ -22,14 +26,14 @@ def client_context(configs: ListenerConfigs) -> ssl.SSLContext:
         ConfigError: a store cannot be read, or its key does not fit its certificate.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    limit_versions(context, configs)
+    limit_tls_versions(context, configs)
     algorithm = (configs.text(_ENDPOINT) or "").lower()
     if algorithm not in ("", "https"):
         raise ConfigError(
             f"{_ENDPOINT} must be https, or empty to accept every host name, not {algorithm!r}"
         )
     context.check_hostname = algorithm != ""
-    load_trusted(context, read_truststore(configs), ssl.Purpose.SERVER_AUTH)
+    load_trusted_certificates(context, read_truststore(configs), ssl.Purpose.SERVER_AUTH)
     keystore = read_keystore(configs)
     if keystore is not None:
         load_key(context, keystore)

@@ -40,8 +40,8 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
         ConfigError: a store cannot be read, or its key does not fit its certificate.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    limit_versions(context, configs)
-    _limit_suites(context, configs.items(_SUITES))
+    limit_tls_versions(context, configs)
+    _limit_cipher_suites(context, configs.items(_SUITES))
     keystore = read_keystore(configs)
     if keystore is None:
         raise ConfigError(
@@ -52,7 +52,7 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
     verify_mode = _CLIENT_AUTH[configs.client_auth(protocol)]
     trusted = read_truststore(configs)
     if verify_mode is not ssl.CERT_NONE or trusted is not None:
-        load_trusted(context, trusted, ssl.Purpose.CLIENT_AUTH)
+        load_trusted_certificates(context, trusted, ssl.Purpose.CLIENT_AUTH)
     context.verify_mode = verify_mode
     return context
 
@@ -69,7 +69,7 @@ def suite_is_enabled(name: str, configs: ListenerConfigs) -> bool:
     return not suites or name in map(_openssl_name, suites)
 
 
-def _limit_suites(context: ssl.SSLContext, suites: tuple[str, ...]) -> None:
+def _limit_cipher_suites(context: ssl.SSLContext, suites: tuple[str, ...]) -> None:
     """Offer these suites only. `suite_is_enabled` checks those of TLS 1.3 after the handshake."""
     if not suites:
         return
@@ -105,7 +105,7 @@ def _openssl_name(suite: str) -> str:
     return name.replace("AES_", "AES").replace("_", "-")
 
 
-def limit_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> None:
+def limit_tls_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> None:
     """Allow the versions of TLS in `ssl.enabled.protocols`.
 
     Raises:
@@ -164,7 +164,7 @@ def _keystore_problem(pem: bytes) -> str | None:
     return None
 
 
-def load_trusted(
+def load_trusted_certificates(
     context: ssl.SSLContext, certificates: str | None, purpose: ssl.Purpose
 ) -> None:
     """Trust these certificates, or those of the system if there are none.

@@ -6,7 +6,7 @@ from typing import cast
 
 import pytest
 
-from minikafka.broker.apis.auto_topics import creatable_topic, create_missing_topics
+from minikafka.broker.apis.auto_topics import build_creatable_topic, create_missing_topics
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.config import BrokerConfig
@@ -55,7 +55,7 @@ async def test_failed_auto_creation_raises_no_error(config: dict[str, int]) -> N
 def test_internal_topics_are_auto_created_with_their_own_configs(
     name: str, partitions: int, factor: int, policy: str | None
 ) -> None:
-    topic = creatable_topic(name, BrokerConfig.parse(1), 5)
+    topic = build_creatable_topic(name, BrokerConfig.parse(1), 5)
     configs = {each["name"]: each["value"] for each in topic["configs"]}
     assert (topic["num_partitions"], topic["replication_factor"]) == (partitions, factor)
     assert configs.get("cleanup.policy") == policy

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.apis.k18_api_versions import unsupported_version
+from minikafka.broker.apis.k18_api_versions import unsupported_version_response
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.shapes import build_response
@@ -88,7 +88,9 @@ async def test_invalid_client_software_name_or_version_is_rejected(
 
 
 def test_unsupported_version_response_lists_the_supported_range() -> None:
-    answer = build_response(ApiKey.API_VERSIONS, 0, unsupported_version(get_release("4.3")))
+    answer = build_response(
+        ApiKey.API_VERSIONS, 0, unsupported_version_response(get_release("4.3"))
+    )
     assert code(answer) == ErrorCode.UNSUPPORTED_VERSION
     assert [(e.api_key, e.min_version, e.max_version) for e in answer.api_keys] == [(18, 0, 4)]
 

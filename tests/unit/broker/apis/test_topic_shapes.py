@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from minikafka.broker.apis.topic_shapes import (
-    absent_topic_code,
     advertised_controller,
-    topic_shape,
+    build_topic_metadata,
+    missing_topic_error_code,
 )
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode
@@ -95,7 +95,7 @@ def test_missing_topic_error_distinguishes_unknown_from_invalid_names(
     name: str, want: ErrorCode
 ) -> None:
     """A client retries an unknown topic, but not an invalid name."""
-    assert absent_topic_code(name) == want
+    assert missing_topic_error_code(name) == want
 
 
 @pytest.mark.parametrize(
@@ -103,4 +103,4 @@ def test_missing_topic_error_distinguishes_unknown_from_invalid_names(
 )
 def test_internal_topics_are_marked(name: str | None, want: bool) -> None:
     """Consumers exclude internal topics from pattern subscriptions."""
-    assert topic_shape(name, None, ErrorCode.NONE)["is_internal"] is want
+    assert build_topic_metadata(name, None, ErrorCode.NONE)["is_internal"] is want

@@ -10,13 +10,13 @@ import pytest
 
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
+    caught_up_response,
     find_partition,
     is_caught_up,
     is_stale_metadata_error,
-    is_unknown,
+    is_unknown_partition_error,
     read_target,
     was_watermark_sent,
-    watermark_response,
 )
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.fetch import FetchPartitionResponse
@@ -120,7 +120,7 @@ def test_only_stale_metadata_errors_can_delay_a_follower_fetch() -> None:
         ErrorCode.NOT_LEADER_OR_FOLLOWER,
         ErrorCode.UNKNOWN_LEADER_EPOCH,
     }
-    assert {code for code in worth if is_unknown(code)} == {
+    assert {code for code in worth if is_unknown_partition_error(code)} == {
         ErrorCode.UNKNOWN_TOPIC_ID,
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
     }
@@ -183,7 +183,7 @@ def test_partition_is_idle_until_its_offsets_or_leader_epoch_change(cell: Cell) 
     cell[1].replicas.on_follower_fetch(cell[1].partition(), 2, 1, 0, BROKER_EPOCH + 2, 0)
     assert is_caught_up(made, from_replica=True)
     assert not was_watermark_sent(made), "it has moved"
-    assert watermark_response(cell[1].partition(), False) == read(cell, made, from_replica=True)
+    assert caught_up_response(cell[1].partition(), False) == read(cell, made, from_replica=True)
     made.high_watermark = 0
     assert not is_caught_up(made, from_replica=True), "it tells its own, an older one"
     made.high_watermark = made.cached_high_watermark = 1

@@ -340,12 +340,12 @@ def test_delayed_request_waits_until_the_connection_is_unmuted() -> None:
     """A slow link may deliver it while another request is under way."""
     peer = Peer()
     order: list[str] = []
-    peer.connection.when_unmuted(lambda: order.append("first"))
+    peer.connection.call_when_unmuted(lambda: order.append("first"))
     peer.connection.mute()
-    peer.connection.when_unmuted(lambda: order.append("second"))
+    peer.connection.call_when_unmuted(lambda: order.append("second"))
     assert order == ["first"]
     peer.connection.unmute()
-    peer.connection.when_unmuted(lambda: order.append("third"))
+    peer.connection.call_when_unmuted(lambda: order.append("third"))
     peer.loop.run()
     assert order == ["first", "second", "third"]
 

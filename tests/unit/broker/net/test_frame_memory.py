@@ -6,12 +6,12 @@ import mmap
 
 import pytest
 
-from minikafka.broker.net.frame_memory import MAPPED_BYTES_MIN, new_memory
+from minikafka.broker.net.frame_memory import MAPPED_BYTES_MIN, allocate_frame_buffer
 
 
 @pytest.mark.parametrize("size", [5, MAPPED_BYTES_MIN - 1, MAPPED_BYTES_MIN, 1_000_001])
 def test_frame_buffer_is_writable_and_has_the_requested_size(size: int) -> None:
-    memory = new_memory(size)
+    memory = allocate_frame_buffer(size)
     assert (memory.nbytes, memory.readonly, memory.itemsize) == (size, False, 1)
     memory[-3:] = b"end"
     part = memory[-3:]
@@ -28,4 +28,4 @@ def test_large_frame_buffer_falls_back_to_bytearray_if_mmap_fails(
         raise OSError("Cannot allocate memory")
 
     monkeypatch.setattr(mmap, "mmap", refuse)
-    assert isinstance(new_memory(MAPPED_BYTES_MIN).obj, bytearray)
+    assert isinstance(allocate_frame_buffer(MAPPED_BYTES_MIN).obj, bytearray)

@@ -56,7 +56,7 @@ def test_late_registration_response_starts_metadata_publishing() -> None:
     host = Host()
     host.publisher.publish(image(10), CHANGE)
     host.broker_epoch = 9
-    host.publisher.maybe_begin(image(10))
+    host.publisher.start_if_registered(image(10))
     assert host.offsets() == [10]
 
 

@@ -14,7 +14,7 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory, wait_for
 from minikafka.broker.quorum.applied_metadata import LARGE_CHANGE, PARTITIONS_AT_ONCE
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
-from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, quorum_response
+from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, build_quorum_response
 from minikafka.broker.services import BrokerServices, MetadataView
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import BrokerConfig
@@ -90,7 +90,7 @@ class Host:
             services,
             machine,
             broker_epoch=lambda: -1,
-            prepare=self._prepare,
+            apply_partition_changes=self._prepare,
             publish=self._publish,
             on_led=lambda partition: None,
             on_snapshot=lambda snapshot, image: None,
@@ -282,7 +282,7 @@ async def test_deposed_controller_fails_pending_operations_with_not_controller()
 
 def vote_granted(epoch: int) -> Any:
     """Return the response of a voter that grants."""
-    shape = quorum_response(epoch, vote_granted=True)
+    shape = build_quorum_response(epoch, vote_granted=True)
     return build_response(ApiKey.VOTE, VOTE_VERSION, shape)
 
 

@@ -6,8 +6,8 @@ import pytest
 
 from minikafka.broker.quorum.quorum_messages import (
     VOTE_VERSION,
+    build_quorum_response,
     parse_vote_response,
-    quorum_response,
 )
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.quorum.election import VoteAnswer
@@ -17,7 +17,7 @@ from minikafka.core.wire.versions import ApiKey
 
 def answered(error: ErrorCode) -> VoteAnswer:
     """Return what a candidate makes of a refusal in epoch 6, which node 1 leads."""
-    shape = quorum_response(6, 1, error, vote_granted=False)
+    shape = build_quorum_response(6, 1, error, vote_granted=False)
     return parse_vote_response(build_response(ApiKey.VOTE, VOTE_VERSION, shape))
 
 

@@ -29,7 +29,7 @@ def test_log_is_flushed_when_its_last_flush_was_flush_ms_ago() -> None:
         cell[1].produce(b"new")
         if second == 4:
             log.flush()
-        flusher.flush_due()
+        flusher.flush_due_logs()
         ends.append(log.durable_end_offset)
         cell.loop.advance(1_000)
     assert ends == [0, 2, 2, 4, 5, 5, 7, 7]
@@ -43,6 +43,6 @@ def test_first_flush_check_counts_flush_ms_from_broker_start() -> None:
         cell.create()
         cell.write(ConfigChanged(TOPIC, "t", "flush.ms", flush_ms))
         cell[1].produce(b"old")
-        _flusher(cell, 30_000).flush_due()
+        _flusher(cell, 30_000).flush_due_logs()
         assert cell[1].partition().log.durable_end_offset == end_offset
         cell.close()

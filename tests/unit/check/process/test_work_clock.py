@@ -35,4 +35,4 @@ def test_clock_excludes_time_spent_waiting_for_a_processor(
 
 @pytest.mark.skipif(not system.IS_LINUX, reason="only Linux reports these waits")
 def test_scheduler_wait_times_are_read_for_live_processes() -> None:
-    assert str(os.getpid()) in system.processor_waits([2**22 + 1, os.getpid()])
+    assert str(os.getpid()) in system.cpu_wait_seconds_by_thread([2**22 + 1, os.getpid()])

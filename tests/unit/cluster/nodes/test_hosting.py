@@ -44,7 +44,7 @@ class Apart(LocalHosting):
         self.starts: list[int] = []
         self.heard: dict[str, set[str]] = {}
 
-    def place(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
         """Return the usual place, but apart from the others."""
         self.starts.append(broker)
         name = f"b{broker}"
@@ -52,7 +52,7 @@ class Apart(LocalHosting):
         context.run(RUNS_ON.set, name)
         network = Network(asyncio.get_running_loop(), "tcp", self._brokers_at)
         return replace(
-            super().place(broker, listeners),
+            super().locate_broker(broker, listeners),
             network=network,
             context=context.copy,
             observer=Listener(self.heard.setdefault(name, set())),
@@ -73,7 +73,7 @@ async def test_storage_outlives_a_broker_and_ports_count_up() -> None:
     """Each broker finds its own storage again, and listens where its number says."""
     hosting = local()
     listeners = ClusterListeners((ClientListener("127.0.0.1", 9092),))
-    first, other, again = [hosting.place(broker, listeners) for broker in (1, 2, 1)]
+    first, other, again = [hosting.locate_broker(broker, listeners) for broker in (1, 2, 1)]
     assert first.storage is again.storage
     assert first.storage is not other.storage
     assert (first.listeners[0].port, other.listeners[0].port) == (9092, 9093)

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from minikafka.broker.net.tls.keystores import KeyStore
-from minikafka.broker.net.tls.server_context import load_key, load_trusted
+from minikafka.broker.net.tls.server_context import load_key, load_trusted_certificates
 from minikafka.broker.net.tls.tls_transport import _describe_tls_error
 
 KEY = ec.generate_private_key(ec.SECP256R1())
@@ -45,10 +45,10 @@ def handshake(client_certificate: bytes) -> ssl.SSLObject:
     server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     server.verify_mode = ssl.CERT_REQUIRED
     load_key(server, KeyStore(key + authority, None))
-    load_trusted(server, authority.decode(), ssl.Purpose.CLIENT_AUTH)
+    load_trusted_certificates(server, authority.decode(), ssl.Purpose.CLIENT_AUTH)
     client = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     load_key(client, KeyStore(key + client_certificate, None))
-    load_trusted(client, authority.decode(), ssl.Purpose.SERVER_AUTH)
+    load_trusted_certificates(client, authority.decode(), ssl.Purpose.SERVER_AUTH)
     to_server = ssl.MemoryBIO()
     to_client = ssl.MemoryBIO()
     connecting = client.wrap_bio(to_client, to_server, server_hostname="ca")
