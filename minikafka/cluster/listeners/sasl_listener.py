@@ -114,8 +114,8 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
 
 
 def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
-    config_text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
-    options = {} if config_text is None else login_module(config_text).options
+    text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
+    options = {} if text is None else login_module(text).options
 
     def jaas_option(name: str) -> str:
         return options.get(_OPTION + name, "").strip()
@@ -134,9 +134,9 @@ def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
     )
 
 
-def _java_hash_bucket(config_text: str) -> int:
+def _java_hash_bucket(text: str) -> int:
     """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
-    value = java_hash(config_text) & 0xFFFFFFFF
+    value = java_hash(text) & 0xFFFFFFFF
     return (value ^ value >> 16) % 16
 
 
@@ -271,10 +271,8 @@ class SaslListener:
         configs = self._configs()
         try:
             if mechanism == "PLAIN":
-                config_text = configs.prefixed_text(_JAAS, mechanism)
-                self._passwords = (
-                    {} if config_text is None else login_module(config_text).passwords
-                )
+                text = configs.prefixed_text(_JAAS, mechanism)
+                self._passwords = {} if text is None else login_module(text).passwords
             elif mechanism == "OAUTHBEARER":
                 is_ready = self._keys is not None or key_set_url(configs) is None
                 release = self._broker().config.release
