@@ -178,7 +178,7 @@ class Crash(BrokerFault, frozen=True):
     """Kill a broker as SIGKILL does, or cut its power.
 
     Args:
-        mode: "kill" keeps its stored data; "power" loses the data that it has not flushed.
+        mode: "kill" keeps the broker's stored data; "power" loses its unflushed data.
     """
 
     name = "crash"
@@ -296,7 +296,7 @@ class RotateCertificate(BrokerFault, frozen=True):
 
     Args:
         expired: issue an expired certificate.
-        trusted: sign it with the cluster's certificate authority, instead of an unknown one.
+        trusted: sign the certificate with the cluster's CA, instead of an unknown CA.
     """
 
     name = "rotate_certificate"
@@ -406,9 +406,9 @@ class NetworkPartition(_Between, frozen=True):
     """Cut the links between brokers, or between brokers and clients.
 
     Args:
-        a: broker ids or client ids on one side.
-        b: broker ids or client ids on the other side.
-        oneway: cut only what `a` sends to `b`.
+        a: broker ids or client ids at one end of the affected links.
+        b: broker ids or client ids at the other end of the affected links.
+        oneway: block only the traffic from side `a` to side `b`, not the reverse.
     """
 
     name = "partition"
@@ -428,12 +428,12 @@ class SetLink(_Between, frozen=True):
     A simulation also takes `loss`; see `SimNetwork.set_link`.
 
     Args:
-        a: broker ids or client ids on one side.
-        b: broker ids or client ids on the other side.
-        latency: delay in seconds.
+        a: broker ids or client ids at one end of the affected links.
+        b: broker ids or client ids at the other end of the affected links.
+        latency: delay the traffic on the links by this many seconds.
         jitter: vary each delay by up to this many seconds.
         bandwidth: bytes per second in each direction.
-        oneway: change only the direction from `a` to `b`.
+        oneway: slow only the traffic from side `a` to side `b`, not the reverse.
     """
 
     name = "set_link"
@@ -478,7 +478,7 @@ class Disconnect(LinkFault, frozen=True):
     Args:
         client: the client's id, or "clients" for all.
         broker: id of a broker; the default is all brokers.
-        how: "close" closes them cleanly, "reset" with an error; "silent" drops their data.
+        how: "close" ends connections cleanly, "reset" with an error; "silent" drops their data.
     """
 
     name = "disconnect"
@@ -594,7 +594,7 @@ class MoveLeader(LeaderFault, frozen=True):
     Args:
         topic: name of the topic.
         partition: number of the partition.
-        to: id of the broker.
+        to: id of the broker that takes over.
     """
 
     name = "move_leader"
@@ -610,9 +610,9 @@ class MoveCoordinator(LeaderFault, frozen=True):
     """Make a broker the coordinator of a group or a transactional id.
 
     Args:
-        to: id of the broker.
+        to: id of the broker that takes over.
         group: id of the group.
-        transactional_id: the transactional id, instead of a group.
+        transactional_id: the transactional id whose coordinator moves, instead of a group's.
     """
 
     name = "move_coordinator"
@@ -661,7 +661,7 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
     """Make schema registry requests fail or stall.
 
     Args:
-        status: HTTP status, for example 401, 429 or 503.
+        status: respond with this HTTP status, for example 401, 429 or 503.
         delay: delay each request by this many seconds.
         times: number of requests to affect; the default is no limit.
     """

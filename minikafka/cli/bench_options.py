@@ -25,8 +25,9 @@ Lag = Annotated[
     typer.Option(
         min=0,
         max=900,
-        help="One-way latency of the leader's links before a fault, in milliseconds. Not applied "
-        "with --processes or --target controller, or if the leader is alone.",
+        help="Make the followers lag before each fault, by delaying the leader's traffic "
+        "by this many milliseconds. Ignored with --processes, --target controller or "
+        "--fault alone.",
     ),
 ]
 Acks = Annotated[
@@ -49,7 +50,10 @@ Commits = Annotated[
         "waiting, or automatically every MS milliseconds.",
     ),
 ]
-Rate = Annotated[int, typer.Option(min=1, max=20_000, help="Records per second.")]
+Rate = Annotated[
+    int,
+    typer.Option(min=1, max=20_000, help="Rate of the client's load, in records per second."),
+]
 Rounds = Annotated[
     int, typer.Option(min=1, max=100, help="Number of faults for each combination of settings.")
 ]
@@ -187,7 +191,11 @@ def bench_failover(
     unclean: Unclean = "off",
     fault: Faults = "kill",
     target: Annotated[
-        str, typer.Option(metavar="leader,controller,both", help="Which brokers fail.")
+        str,
+        typer.Option(
+            metavar="leader,controller,both",
+            help="Inject the fault into the partition leader, the controller, or both.",
+        ),
     ] = "leader",
     client: Annotated[
         str,
@@ -199,7 +207,8 @@ def bench_failover(
         bool,
         typer.Option(
             "--processes",
-            help="Run each broker in its own process. Supports only kill and pause.",
+            help="Run each broker in its own process. Only the faults kill and pause are then "
+            "available.",
         ),
     ] = False,
     faults: Rounds = 3,
@@ -230,7 +239,8 @@ def bench_slow_follower(
     delay: Annotated[
         str,
         typer.Option(
-            metavar="0,50,200", help="Latencies of the follower's links, in milliseconds."
+            metavar="0,50,200",
+            help="Network delays between leader and follower to compare, in milliseconds.",
         ),
     ] = "0,50,200",
     seconds: Annotated[
@@ -314,13 +324,22 @@ def bench_commit_frequency(
         int, typer.Option(min=1, max=100, help="Number of times to kill the consumer.")
     ] = 3,
     rate: Annotated[
-        int, typer.Option(min=1, max=20_000, help="Records per second before each kill.")
+        int,
+        typer.Option(
+            min=1,
+            max=20_000,
+            help="Records to produce per second while the consumer is being killed and "
+            "restarted.",
+        ),
     ] = 1_000,
     seconds: Annotated[
         float, typer.Option(min=0.1, help="Length of the throughput measurement, in seconds.")
     ] = 2.0,
     records: Annotated[
-        int, typer.Option(min=100, help="Number of records in the topic.")
+        int,
+        typer.Option(
+            min=100, help="Number of records to preload for the throughput measurement."
+        ),
     ] = 50_000,
     bootstrap: Annotated[
         str | None,

@@ -20,11 +20,17 @@ def _option(panel: str, metavar: str, text: str, *names: str) -> Any:
 
 Engine = Annotated[
     str | None,
-    typer.Option(metavar="NAME", help="Where to run: local (the default) or dask."),
+    typer.Option(
+        metavar="NAME",
+        help="Run on this machine (local, the default) or on a Dask cluster (dask).",
+    ),
 ]
 Scheduler = Annotated[
     str | None,
-    typer.Option(metavar="HOST:PORT", help="Scheduler of the Dask cluster for --engine dask."),
+    typer.Option(
+        metavar="HOST:PORT",
+        help="Address of the Dask scheduler that distributes the runs with --engine dask.",
+    ),
 ]
 Texts = list[str] | None
 Text = str | None
@@ -33,8 +39,9 @@ Name = Annotated[
     Text,
     typer.Argument(
         metavar="[NAME | MODULE:APP] [-- PROGRAM ARGUMENTS...]",
-        help="NAME: a check in pyproject.toml. MODULE:APP: an async function, or a FastStream or "
-        "ASGI app, to simulate. PROGRAM: any program; the address is in KAFKA_BOOTSTRAP_SERVERS.",
+        help="The application to check: the NAME of options saved in pyproject.toml, a "
+        "MODULE:APP to simulate (an async function, or a FastStream or ASGI app), or "
+        "any PROGRAM, which gets the brokers' address in KAFKA_BOOTSTRAP_SERVERS.",
         show_default=False,
     ),
 ]
@@ -59,12 +66,19 @@ Input = Annotated[
     _option(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
-        "Template for the value of each record, with {id}, {uuid}, {n} and {n%K}, or a file with one value per line. Can be repeated.",
+        "Values of the input records: a file with one per line, or a template in "
+        "which {id} and {uuid} are unique ids, {n} is the record's number and {n%K} "
+        "is that number modulo K. Can be repeated.",
     ),
 ]
 Key = Annotated[
     Text,
-    _option(_INPUT, "TEMPLATE", "Template for the key of each input record. Default: {id}."),
+    _option(
+        _INPUT,
+        "TEMPLATE",
+        "Template for the key of each input record, such as user-{n} with the "
+        "record's number. Default: {id}, its unique id.",
+    ),
 ]
 Header = Annotated[
     Texts,
@@ -79,7 +93,8 @@ Feed = Annotated[
     _option(
         _INPUT,
         "COMMAND",
-        "Command that produces the input. It runs once, and every run receives its records.",
+        "Shell command that writes the input records to Kafka. It runs once, and its "
+        "records are replayed in every test run.",
     ),
 ]
 Request = Annotated[
@@ -87,7 +102,8 @@ Request = Annotated[
     _option(
         _INPUT,
         "'METHOD URL'",
-        "Send each record as the body of an HTTP request, not to a topic.",
+        "Send each input record to the program as the body of this HTTP request, not "
+        "to a topic.",
     ),
 ]
 Schema = Annotated[
@@ -103,7 +119,8 @@ Output = Annotated[
     _option(
         _RESULTS,
         "TOPIC",
-        "Topic that contains the results. Can be repeated. Default: every topic that the application writes to.",
+        "Output topic to check for missing and duplicate records. Can be repeated. "
+        "Default: every topic that the application writes to.",
     ),
 ]
 DeadLetters = Annotated[
@@ -119,7 +136,9 @@ Results = Annotated[
     _option(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
-        "Where to find the results: a shell command that prints one per line, the program's output, or its requests to {http}.",
+        "Where to read the program's output if it is not in a topic: a shell command "
+        "that prints one item per line (such as an SQL query), stdout, stderr, or "
+        "http for its requests to a built-in server whose URL is {http}.",
     ),
 ]
 Compare = Annotated[
@@ -127,7 +146,10 @@ Compare = Annotated[
     _option(
         _RESULTS,
         "ids|all|last",
-        "Match results to records by id, compare all results, or compare the last result of each key. Default: ids if the results contain them.",
+        "How to compare the application's output with that of a run without faults: "
+        "ids compares the output that mentions each input record's id, all compares "
+        "everything, and last compares the final value of each key. Default: ids if "
+        "the output contains them.",
     ),
 ]
 Ignore = Annotated[
@@ -135,7 +157,8 @@ Ignore = Annotated[
     _option(
         _RESULTS,
         "FIELD",
-        "Leave this field or column of the results out of the comparison. Can be repeated.",
+        "Ignore this field or column when comparing the application's output between "
+        "runs. Can be repeated.",
     ),
 ]
 AtLeastOnce = Annotated[
@@ -143,7 +166,8 @@ AtLeastOnce = Annotated[
     _option(
         _RESULTS,
         "",
-        "Accept duplicate results. This is the same as --repeats any.",
+        "Let the check pass if the application processes a record more than once "
+        "(--repeats any).",
         "--at-least-once",
     ),
 ]
@@ -152,7 +176,9 @@ Repeats = Annotated[
     _option(
         _RESULTS,
         "none|unavoidable|any",
-        "Which duplicate results to accept. A duplicate is unavoidable after a fault such as a kill, but not after an orderly rebalance. Default: none.",
+        "When the application may process a record twice: never (none), after a fault "
+        "such as a kill but not after an orderly rebalance (unavoidable), or always "
+        "(any). Default: none.",
     ),
 ]
 Late = Annotated[
@@ -160,7 +186,8 @@ Late = Annotated[
     _option(
         _RESULTS,
         "SECONDS",
-        "How long to wait for a missing result after the record's offset is committed, or after a restart.",
+        "How long to wait for a record's output before reporting it as lost, counted "
+        "from its offset commit or from the program's restart.",
     ),
 ]
 Env = Annotated[
@@ -176,7 +203,8 @@ File = Annotated[
     _option(
         _PROGRAM,
         "TEMPLATE",
-        "Fill in the placeholders of this config file, and write the copy to {dir}. Can be repeated.",
+        "Copy this config file into {dir}, each run's temporary directory, and fill "
+        "in placeholders such as {address}, the brokers' address. Can be repeated.",
     ),
 ]
 Address = Annotated[
@@ -193,17 +221,29 @@ Before = Annotated[
         _PROGRAM, "COMMAND", "Command to run before each run, for example to create a database."
     ),
 ]
-After = Annotated[Text, _option(_PROGRAM, "COMMAND", "Command to run after each run.")]
+After = Annotated[
+    Text,
+    _option(
+        _PROGRAM,
+        "COMMAND",
+        "Command to run after each test run, for example to drop a database.",
+    ),
+]
 StartTimeout = Annotated[
     float | None,
-    _option(_PROGRAM, "SECONDS", "Time limit for each start of the program. Default: 60."),
+    _option(
+        _PROGRAM,
+        "SECONDS",
+        "How long the program may take to start reading its input. Default: 60.",
+    ),
 ]
 Timeout = Annotated[
     float | None,
     _option(
         _PROGRAM,
         "SECONDS",
-        "Time limit for the program to process the input of each episode (a backlog of records with one or two faults). Default: 120.",
+        "Time limit for the program to process the input records of each fault "
+        "scenario. Default: 120.",
     ),
 ]
 Config = Annotated[
@@ -219,7 +259,8 @@ Fault = Annotated[
     _option(
         _RUNS,
         "NAME",
-        "Inject only this fault, such as kill or pause. Can be repeated. 'all' requires the program to survive every fault, including abort-input and bad-record.",
+        "Inject only this fault, such as kill or pause. Can be repeated. With 'all', "
+        "mishandling aborted or malformed input records also fails the check.",
     ),
 ]
 SkipFault = Annotated[
@@ -230,16 +271,27 @@ Runs = Annotated[
     _option(
         _RUNS,
         "N",
-        "Run the seeds 0 to N-1, each on a new cluster. Default: all standard episodes for a program, 100 runs for a simulation.",
+        "Test the application N times, each on a new cluster with another random "
+        "seed. Default: 100 for a simulated application; for a program, enough to "
+        "cover the standard faults.",
     ),
 ]
-Seed = Annotated[int | None, _option(_RUNS, "N", "Run only the fault that this seed selects.")]
+Seed = Annotated[
+    int | None,
+    _option(
+        _RUNS,
+        "N",
+        "Do a single test run with this random seed, which selects the fault. Use it "
+        "to repeat a failure.",
+    ),
+]
 Episode = Annotated[
     Text,
     _option(
         _RUNS,
         "NAME",
-        "Run only this episode (a backlog of records with one or two faults), such as error-middle+rebalance.",
+        "Run only the fault scenario with this name, such as kill-after-commit. A "
+        "failed check prints the name to use.",
     ),
 ]
 Jobs = Annotated[
@@ -250,10 +302,11 @@ Jobs = Annotated[
         "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU.",
     ),
 ]
-Json = Annotated[bool, _option(_RUNS, "", "Print the verdict as JSON.", "--json")]
-Junit = Annotated[Text, _option(_RUNS, "FILE", "Write the verdict as JUnit XML.")]
+Json = Annotated[bool, _option(_RUNS, "", "Print the check's findings as JSON.", "--json")]
+Junit = Annotated[Text, _option(_RUNS, "FILE", "Write the check's findings as JUnit XML.")]
 Report = Annotated[
-    Text, _option(_RUNS, "FILE.html", "Write the verdict as an HTML page with diagrams.")
+    Text,
+    _option(_RUNS, "FILE.html", "Write the check's findings as an HTML page with diagrams."),
 ]
 
 

@@ -91,8 +91,8 @@ _CLUSTER = {
     },
     "Brokers": {
         "brokers": _Help(
-            "Number of brokers. Default: 3, unless --data, --racks or --from-env implies "
-            "another number.",
+            "Number of brokers. Default: 3, or as many as the stored cluster, the list of "
+            "racks or the KAFKA_* variables require.",
             least=1,
         ),
         "config": _Help("Set a Kafka broker config. Can be repeated.", "KEY=VALUE"),
@@ -109,8 +109,9 @@ _CLUSTER = {
             "RELEASE",
         ),
         "defaults": _Help(
-            "Which config defaults to use. Default: minikafka, which has shorter timeouts "
-            "for groups and failovers.",
+            "Default values of the broker configs: kafka uses Apache Kafka's, and "
+            "minikafka shortens the timeouts for groups and failovers. Default: "
+            "minikafka.",
             "minikafka|kafka",
         ),
         "racks": _Help("The rack of each broker.", "RACK,..."),
@@ -118,13 +119,15 @@ _CLUSTER = {
             "Number of voters in the metadata quorum. Default: 3, or 1 with fewer than 3 "
             "brokers."
         ),
-        "transport": _Help("How the brokers connect to each other.", "memory|tcp"),
+        "transport": _Help(
+            "Connect the brokers to each other in memory or over TCP sockets.", "memory|tcp"
+        ),
         "seed": _Help("Random seed, which makes generated ids repeatable."),
     },
     "Security and remote access": {
         "security": _Help(
-            "Require ssl, sasl_plaintext or sasl_ssl from clients. Save the output to use "
-            "it as a --command-config file. Default: plaintext.",
+            "Require ssl, sasl_plaintext or sasl_ssl from clients. `up` prints the client "
+            "properties needed to connect. Default: plaintext.",
             "PROTOCOL",
         ),
         "users": _Help(
@@ -149,7 +152,8 @@ _CLUSTER = {
 _BROKER = {
     "This broker": {
         "node_id": _Help(
-            "Id of this broker. It is a voter if --voters lists this id.", least=0
+            "Id of this broker. It votes in the metadata quorum if --voters lists this id.",
+            least=0,
         ),
         "voters": _Help(
             "The id and --broker-listen address of each voter in the metadata quorum. Give "

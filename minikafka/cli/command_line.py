@@ -76,8 +76,9 @@ HttpUrl = Annotated[
         "--http",
         metavar="URL",
         envvar="MINIKAFKA_HTTP",
-        help="URL of the cluster's HTTP API. If it requires a token, set MINIKAFKA_HTTP_TOKEN. "
-        "Default: this project's detached cluster, then http://127.0.0.1:8080.",
+        help="URL of the cluster's HTTP API. If it requires a token, set "
+        "MINIKAFKA_HTTP_TOKEN. Default: the cluster that `up -d` started here, then "
+        "http://127.0.0.1:8080.",
     ),
 ]
 ValueSchema = Annotated[
@@ -113,9 +114,8 @@ RegistryUrl = Annotated[
     typer.Option(
         "--schema-registry",
         metavar="URL",
-        help="URL of the schema registry. Default: the registry of the detached cluster, then "
-        "MINIKAFKA_SCHEMA_REGISTRY, then "
-        "http://127.0.0.1:8081.",
+        help="URL of the schema registry. Default: the one that `up -d` started, then "
+        "MINIKAFKA_SCHEMA_REGISTRY, then http://127.0.0.1:8081.",
     ),
 ]
 Chance = Annotated[
@@ -149,15 +149,17 @@ Profile = Annotated[
     str,
     typer.Option(
         metavar="NAME",
-        help="Mix of faults and workloads: default, calm, storm, swarm, disks, files, upkeep, groups, streams, transactions, security, admin or late.",
+        help="Preset that selects the simulated faults and client workloads: default, "
+        "calm, storm, swarm, disks, files, upkeep, groups, streams, transactions, "
+        "security, admin or late.",
     ),
 ]
 Mutate = Annotated[
     str | None,
     typer.Option(
         metavar="NAME",
-        help="Plant a known bug, to test that the checks find it. The names are listed in "
-        "docs/maintainers/mutations.md.",
+        help="Enable a deliberate bug in the brokers, to test that the simulation detects "
+        "it. The names are listed in docs/maintainers/mutations.md.",
     ),
 ]
 COMMANDS_BY_JOB = {
@@ -257,7 +259,10 @@ def up(
 @app.command()
 def down(
     timeout: Annotated[
-        float, typer.Option(min=0.1, metavar="SECONDS", help="How long to wait for it to stop.")
+        float,
+        typer.Option(
+            min=0.1, metavar="SECONDS", help="How long to wait for the cluster to stop."
+        ),
     ] = 120.0,
 ) -> int:
     """Stop the cluster that `up -d` started.
@@ -301,7 +306,13 @@ def _run(
 
 @app.command(hidden=True)
 def health(
-    address: Annotated[str, typer.Argument(metavar="HOST:PORT")] = DEFAULT_SERVERS,
+    address: Annotated[
+        str,
+        typer.Argument(
+            metavar="HOST:PORT",
+            help="Broker address to test if no environment variable sets the listeners.",
+        ),
+    ] = DEFAULT_SERVERS,
 ) -> int:
     """Exit with 0 if the broker of this container accepts connections."""
     from minikafka.cli import container
@@ -412,14 +423,25 @@ def faults_add(
     ] = None,
     after: Annotated[
         bool,
-        typer.Option("--after", help="Process the request, and affect only its response."),
+        typer.Option(
+            "--after",
+            help="Let the broker carry out the request first, and apply the fault only to its "
+            "response.",
+        ),
     ] = False,
-    topic: Annotated[str | None, typer.Option(help="Affect only this topic.")] = None,
-    partition: Annotated[
-        int | None, typer.Option(min=0, help="Affect only this partition.")
+    topic: Annotated[
+        str | None, typer.Option(help="Apply the fault only to requests for this topic.")
     ] = None,
-    broker: Annotated[int | None, typer.Option(min=0, help="Affect only this broker.")] = None,
-    group: Annotated[str | None, typer.Option(help="Affect only this group.")] = None,
+    partition: Annotated[
+        int | None,
+        typer.Option(min=0, help="Apply the fault only to requests for this partition."),
+    ] = None,
+    broker: Annotated[
+        int | None, typer.Option(min=0, help="Apply the fault only to requests to this broker.")
+    ] = None,
+    group: Annotated[
+        str | None, typer.Option(help="Apply the fault only to requests for this group.")
+    ] = None,
     client_id: Annotated[
         str | None, typer.Option(help="Affect only clients with this client.id.")
     ] = None,
@@ -504,11 +526,18 @@ def produce(
 @app.command()
 def recover(
     directory: Annotated[
-        Path, typer.Argument(metavar="DIR", help="The folder that you passed to --data.")
+        Path,
+        typer.Argument(
+            metavar="DIR", help="The data folder of a cluster or broker (its --data)."
+        ),
     ],
     topic: Annotated[str | None, typer.Option(help="Print only this topic's records.")] = None,
     only_list: Annotated[
-        bool, typer.Option("--list", help="List the files instead of their records.")
+        bool,
+        typer.Option(
+            "--list",
+            help="List the files that contain removed records, without printing the records.",
+        ),
     ] = False,
 ) -> int:
     """Print the records that a broker removed from a log but kept on disk, as JSON.
@@ -584,23 +613,32 @@ def trial(
         typer.Option(
             metavar="LINES",
             min=0,
-            help="After a violation, also print the last requests, responses and faults.",
+            help="If a correctness check fails, print this many of the last requests, "
+            "responses and faults.",
         ),
     ] = 0,
     shrink: Annotated[
         bool,
         typer.Option(
-            "--shrink", help="After a violation, find a minimal set of faults that causes it."
+            "--shrink",
+            help="If a correctness check fails, find a minimal set of faults that makes it "
+            "fail.",
         ),
     ] = False,
     shrink_seconds: Annotated[
-        float, typer.Option(min=0, metavar="SECONDS", help="Time limit for --shrink.")
+        float,
+        typer.Option(
+            min=0,
+            metavar="SECONDS",
+            help="Time limit for reducing a failed run to a minimal set of faults.",
+        ),
     ] = 60.0,
     write: Annotated[
         str | None,
         typer.Option(
             metavar="FILE",
-            help="Write a pytest file that reproduces the violation. Implies --shrink.",
+            help="If the run fails, write a pytest file that reproduces it with a minimal set "
+            "of faults.",
         ),
     ] = None,
     picture: Annotated[
@@ -634,22 +672,32 @@ def trial(
 @app.command()
 def trials(
     seeds: Annotated[
-        str, typer.Option(metavar="FIRST:END", help="Range of seeds to run, excluding END.")
+        str,
+        typer.Option(
+            metavar="FIRST:END",
+            help="Run one simulation for each random seed in this range, excluding END.",
+        ),
     ],
     jobs: Annotated[
         int | None,
-        typer.Option(min=1, help="Number of seeds to run in parallel. Default: one per core."),
+        typer.Option(
+            min=1, help="Number of simulations to run in parallel. Default: one per core."
+        ),
     ] = None,
     seconds: Seconds = 60.0,
     profile: Profile = "default",
     mutate: Mutate = None,
     stop_at_first: Annotated[
-        bool, typer.Option("--stop-at-first", help="Stop at the first violation.")
+        bool,
+        typer.Option(
+            "--stop-at-first",
+            help="Stop at the first simulation that fails a correctness check.",
+        ),
     ] = False,
     engine: Engine = None,
     scheduler: Scheduler = None,
 ) -> int:
-    """Run many trials, and print a replay command for each failure."""
+    """Run many simulations with random faults, and show how to replay each failure."""
     first, colon, end = seeds.partition(":")
     if not colon or not first.isdecimal() or not end.isdecimal() or int(first) >= int(end):
         message = f"--seeds must look like FIRST:END, for example 0:100, not {seeds!r}"
@@ -678,38 +726,48 @@ def matrix(
         list[str] | None,
         typer.Option(
             metavar="SETTINGS",
-            help="Run only rows with these settings, such as acks=all,min.insync.replicas=2. "
-            "Can be repeated.",
+            help="Test only configurations with these settings, such as "
+            "acks=all,min.insync.replicas=2. Can be repeated.",
         ),
     ] = None,
     fault: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME", help="Run only this fault. Can be repeated."),
+        typer.Option(metavar="NAME", help="Inject only this fault. Can be repeated."),
     ] = None,
     seeds: Annotated[
         int,
         typer.Option(
             min=1,
-            help="Number of runs for each combination of settings and fault. Up to 25 are made "
-            "if an expected outcome has not appeared.",
+            help="Number of simulations, each with another random seed, for each combination "
+            "of settings and fault. A number above 1 is raised to 25 where a predicted "
+            "outcome, such as data loss, has not occurred.",
         ),
     ] = 5,
     seed: Annotated[
         int | None,
-        typer.Option(help="Show one run, event by event. Requires --row and --fault."),
+        typer.Option(
+            help="Run one simulation with this random seed, and print its events. Requires "
+            "--row and --fault."
+        ),
     ] = None,
     everything: Annotated[
-        bool, typer.Option("--all", help="Include rare settings and faults.")
+        bool, typer.Option("--all", help="Also test the less common settings and faults.")
     ] = False,
     explain: Annotated[
         bool,
-        typer.Option("--explain", help="Print a sentence for each cell instead of a table."),
+        typer.Option(
+            "--explain",
+            help="Describe the outcome of each combination of settings and fault in a "
+            "sentence, instead of a table.",
+        ),
     ] = False,
     as_json: Annotated[bool, typer.Option("--json", help="Print the results as JSON.")] = False,
     write: Annotated[
         str | None,
         typer.Option(
-            metavar="FILE", help="Run the whole matrix, and write it as a Markdown page."
+            metavar="FILE",
+            help="Test all settings under all faults, and write the outcomes to this Markdown "
+            "file.",
         ),
     ] = None,
 ) -> int:

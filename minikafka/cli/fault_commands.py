@@ -25,7 +25,13 @@ _START_SECONDS = 30.0
 _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
-_Power = Annotated[bool, typer.Option("--power", help="An alias of --mode power.")]
+_Power = Annotated[
+    bool,
+    typer.Option(
+        "--power",
+        help="Simulate a power failure: the broker loses the data that it has not flushed.",
+    ),
+]
 
 
 def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:

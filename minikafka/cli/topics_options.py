@@ -18,8 +18,8 @@ BootstrapServers = Annotated[
         "-b",
         metavar="HOST:PORT,...",
         envvar="MINIKAFKA_BOOTSTRAP_SERVERS",
-        help="Brokers of any Kafka cluster. Default: those in --command-config, then this "
-        "project's detached cluster, then 127.0.0.1:9092.",
+        help="Brokers of any Kafka cluster. Default: those in --command-config, then the "
+        "cluster that `up -d` started here, then 127.0.0.1:9092.",
     ),
 ]
 CommandConfig = Annotated[

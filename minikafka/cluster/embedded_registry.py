@@ -97,7 +97,7 @@ class EmbeddedRegistry:
         A request that gets an error has no effect. The call replaces an earlier one.
 
         Args:
-            status: HTTP status, for example 401, 429 or 503. Without it, requests succeed.
+            status: respond with this HTTP status, for example 401, 429 or 503. Without it, requests succeed.
             delay: seconds by which to delay each request.
             times: number of requests; the default is all until `heal_schema_registry`.
 

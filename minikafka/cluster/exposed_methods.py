@@ -53,7 +53,7 @@ class WaitForGroup(WaitCall, frozen=True):
 
     Args:
         group: id of the group.
-        members: the exact number of members.
+        members: wait until the group has exactly this many members.
     """
 
     name = "wait_for_group"

@@ -42,7 +42,7 @@ class ClusterNetwork:
         Args:
             a: a broker id, the client id of a client that has sent a request, or a list of them.
             b: the other side, in the same form.
-            oneway: cut only what `a` sends to `b`.
+            oneway: block only the traffic from side `a` to side `b`, not the reverse.
 
         Raises:
             ValueError: an endpoint does not exist, or a link has a client at both ends.
@@ -73,7 +73,7 @@ class ClusterNetwork:
             jitter: vary each delay by up to this many seconds.
             loss: only in a simulation: probability that a segment has to be sent again.
             bandwidth: bytes per second in each direction, shared by all connections of a link.
-            oneway: change only the direction from `a` to `b`.
+            oneway: slow only the traffic from side `a` to side `b`, not the reverse.
 
         Raises:
             ValueError: an endpoint does not exist, both are clients, or a value is out of range.

@@ -121,7 +121,7 @@ class Waits:
 
         Args:
             name: the group id.
-            members: the exact number of members.
+            members: wait until the group has exactly this many members.
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
