@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 
 from minikafka.bench.matrix.page import render_page
-from minikafka.bench.matrix.results import results_from_text
+from minikafka.bench.matrix.results import results_from_json
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
@@ -101,7 +101,7 @@ def mutations_document() -> str:
 def matrix_document() -> str:
     """Return the whole text of docs/reliability-matrix.md."""
     return render_page(
-        results_from_text((ROOT / "docs" / "reliability-matrix.json").read_text("utf-8"))
+        results_from_json((ROOT / "docs" / "reliability-matrix.json").read_text("utf-8"))
     )
 
 

@@ -55,7 +55,9 @@ BUGS = {
         "<= self._new_dead_letter_count() * 99",
     ),
     "the name of a topic excuses a loss": PlantedBug(
-        "baseline.py", "result.sink in self.dead_letter_topics]", "result.looks_rejected]"
+        "baseline.py",
+        "result.sink in self.dead_letter_topics]",
+        "result.looks_like_dead_letter]",
     ),
     "one of several results is enough": PlantedBug(
         "baseline.py",
@@ -93,7 +95,7 @@ BUGS = {
     ),
     "no value is compared": PlantedBug(
         "baseline_reading.py",
-        "_generated_sequence_fields(baseline, runs))",
+        "_find_auto_increment_fields(baseline, runs))",
         "{n for r in baseline.results for n in fields_of(r)})",
     ),
     "no record ends in a topic that is read back": PlantedBug(

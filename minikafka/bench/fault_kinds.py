@@ -61,7 +61,7 @@ class _LinkByCommand(SetLink, frozen=True):
         pass
 
 
-def _define_call_fault(name: str) -> type[Fault]:
+def _fault_class_for_cluster_method(name: str) -> type[Fault]:
     method = getattr(AsyncCluster, name)
     types = get_type_hints(method, localns={"ActiveFault": Any})
     fields = [
@@ -79,7 +79,7 @@ _KINDS: list[type[Fault]] = [
     *cluster_faults(),
     Reassign,
     SetConfig,
-    *map(_define_call_fault, _CALLS),
+    *map(_fault_class_for_cluster_method, _CALLS),
 ]
 FAULT_KINDS = {kind.name: kind for kind in _KINDS}
 CLIENT_FAULTS = ("crash", "stop", "restart", "pause", "resume")
@@ -120,10 +120,14 @@ def parse_broker_role(text: str) -> BrokerRole | None:
     return None if match is None else BrokerRole(match[1].lower(), match[2] or "")
 
 
-def fault_class_for(cluster: ClusterPlan, do: str) -> type[Fault]:
+def fault_class_for(cluster: ClusterPlan, fault_name: str) -> type[Fault]:
     """Return the class of a fault on this cluster."""
     is_by_command = cluster.bootstrap_servers is not None
-    return _LinkByCommand if is_by_command and do == "set_link" else FAULT_KINDS[do]
+    return (
+        _LinkByCommand
+        if is_by_command and fault_name == "set_link"
+        else FAULT_KINDS[fault_name]
+    )
 
 
 def targets_client(step: FaultStep) -> bool:
@@ -131,6 +135,6 @@ def targets_client(step: FaultStep) -> bool:
     return step.do in CLIENT_FAULTS and "client" in step.arguments
 
 
-def repair_action_for(do: str) -> str | None:
+def repair_action_for(fault_name: str) -> str | None:
     """Return the name of the fault that ends another one; None if it does not last."""
-    return FAULT_KINDS[do].repair if do in FAULT_KINDS else None
+    return FAULT_KINDS[fault_name].repair if fault_name in FAULT_KINDS else None

@@ -54,18 +54,18 @@ def parse_bounds(expected: float | str) -> list[tuple[str, float]]:
         raise ValueError(f'a bound must look like 0 or ">= 3", not {expected!r}') from None
 
 
-def check_figure(path: str, experiment: Experiment) -> None:
+def check_metric_is_measured(path: str, experiment: Experiment) -> None:
     """Raise ValueError if an experiment does not measure a figure."""
-    known = _measured_figure_paths(experiment)
+    known = _measured_metric_paths(experiment)
     if path in known:
         return
-    if path in _measured_figure_paths(experiment, with_commands=True):
+    if path in _measured_metric_paths(experiment, with_commands=True):
         fix = "use a client of Python, or minikafka check for a command"
         raise ValueError(f"no client of this experiment reports {path}: {fix}")
     raise ValueError(f"there is no figure {path!r}{did_you_mean(path, known)}")
 
 
-def _resolve_figure_path(row: ExperimentRow, path: str) -> tuple[Any, str]:
+def _resolve_metric_path(row: ExperimentRow, path: str) -> tuple[Any, str]:
     """Return the row, group or producer that has a figure, and the rest of its path."""
     owners: dict[str, Any] = {
         f"groups.{name}.": figures for name, figures in row.groups.items()
@@ -75,16 +75,16 @@ def _resolve_figure_path(row: ExperimentRow, path: str) -> tuple[Any, str]:
     return owners.get(prefix, row), path.removeprefix(prefix)
 
 
-def figure_of(row: ExperimentRow, path: str) -> float | None:
+def metric_value(row: ExperimentRow, path: str) -> float | None:
     """Return a figure, for example `latency_ms.p99` or `groups.billing.lag`."""
-    owner, rest = _resolve_figure_path(row, path)
+    owner, rest = _resolve_metric_path(row, path)
     return operator.attrgetter(rest)(owner)  # type: ignore[no-any-return]
 
 
-def figure_text(path: str, value: float | None) -> str:
+def format_metric(path: str, value: float | None) -> str:
     """Return a figure as the table shows it.
 
-    >>> figure_text("longest_pause_s", 1.234), figure_text("latency_ms.p50", 3.21)
+    >>> format_metric("longest_pause_s", 1.234), format_metric("latency_ms.p50", 3.21)
     ('1.23', '3.2')
     """
     if value is None:
@@ -94,11 +94,11 @@ def figure_text(path: str, value: float | None) -> str:
     return f"{value:.{int(value < 10) if 'latency' in path else 2}f}"
 
 
-def figure_columns(experiment: Experiment) -> dict[str, str]:
+def metric_paths_by_column_title(experiment: Experiment) -> dict[str, str]:
     """Return the paths of the table's figures, by their titles."""
     if experiment.figures:
         return experiment.figures
-    known = _measured_figure_paths(experiment)
+    known = _measured_metric_paths(experiment)
     columns = {
         "acknowledged": "acknowledged",
         "lost": "lost",
@@ -121,14 +121,14 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
     """Return a sentence for each line of `[expect]` that does not hold."""
     unmet = []
     for path, expected in experiment.expect.items():
-        value = figure_of(row, path)
-        (owner, name) = _resolve_figure_path(row, path)
+        value = metric_value(row, path)
+        (owner, name) = _resolve_metric_path(row, path)
         unknown = owner.unknown if name in _FROM_LOGS.split() else 0
         for sign, bound in parse_bounds(expected):
             holds, words = _COMPARISONS[sign]
             if value is None or not holds(value, bound) or unknown:
                 actual = (
-                    "was not measured" if value is None else f"is {figure_text(path, value)}"
+                    "was not measured" if value is None else f"is {format_metric(path, value)}"
                 )
                 actual += (
                     f", and the state of {unknown:,} records is unknown" if unknown else ""
@@ -137,7 +137,7 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
     return unmet
 
 
-def _measured_figure_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
+def _measured_metric_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
     """Return the paths of all figures; or of those that it would have without commands."""
     known = [*_OF_ALL, *_OF_FAULTS, *(_OF_PRODUCERS if with_commands else ())]
     for producer in experiment.producers:

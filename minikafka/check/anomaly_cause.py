@@ -306,7 +306,7 @@ _SPELLINGS = {
 _WITH_KEYWORDS = re.compile(r"aiokafka|(?<!confluent-)kafka-python")
 
 
-def cures_of(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]:
+def suggest_fixes_for_cause(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]:
     """Return the cures of a cause that fit an application.
 
     Args:
@@ -360,6 +360,6 @@ _BY_BROKERS = (
 """With another setting, the same faults may lose a result for another of these causes."""
 
 
-def is_related(one: AnomalyCause, other: AnomalyCause) -> bool:
+def are_causes_related(one: AnomalyCause, other: AnomalyCause) -> bool:
     """Return True if both are the same cause, or both blame the brokers for a loss."""
     return one is other or (one in _BY_BROKERS and other in _BY_BROKERS)

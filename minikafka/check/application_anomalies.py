@@ -47,7 +47,7 @@ class ApplicationAnomaly(NamedTuple):
 
 def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
     """Return the anomalies of a run, in order of the input records."""
-    finder = _CauseFinder(run)
+    finder = _AnomalyCauseFinder(run)
     anomalies = []
     for record in run.inputs:
         expected = run.expected.get(record, 1)
@@ -66,7 +66,7 @@ def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
     return anomalies + list(finder.find_reordered())
 
 
-class _CauseFinder:
+class _AnomalyCauseFinder:
     """Finds the cause of an anomaly in a run's steps, which it indexes by record and partition."""
 
     def __init__(self, run: ApplicationRun) -> None:
@@ -84,33 +84,35 @@ class _CauseFinder:
         self._answers = {step.number: step for step in run.steps if step.kind in _ANSWERS}
         self._record_at = {position: record for record, position in run.inputs.items()}
 
-    def _record_steps(self, record: str, kind: str) -> list[RunStep]:
+    def _steps_of_record(self, record: str, kind: str) -> list[RunStep]:
         return [step for step in self._by_record[record] if step.kind == kind]
 
-    def _partition_steps(self, position: Position, kind: str) -> list[RunStep]:
+    def _steps_in_partition(self, position: Position, kind: str) -> list[RunStep]:
         """Return the steps of a kind in the partition of a position."""
         return self._by_partition[kind, *position[:2]]
 
     def explain_missing_result(self, record: str) -> ApplicationAnomaly:
         """Return why a record has too few results."""
         position = self._run.inputs[record]
-        if (direct_cause := self._cause_unrelated_to_offsets(record)) is not None:
+        if (direct_cause := self._find_loss_cause_other_than_offsets(record)) is not None:
             usage = self._run.usage
-            commits = self._partition_steps(position, "committed")
+            commits = self._steps_in_partition(position, "committed")
             is_open = all(_offset_of(commit) <= position.offset for commit in commits)
             is_open &= usage.commits > 0 and usage.commit_s is None  # a timer may yet commit
             is_stuck = is_open and direct_cause is AnomalyCause.SET_ASIDE
             return ApplicationAnomaly("stuck" if is_stuck else "lost", record, direct_cause)
-        for commit in self._partition_steps(position, "committed"):
+        for commit in self._steps_in_partition(position, "committed"):
             if _offset_of(commit) > position.offset:
                 cause = self._cause_of_loss(record, commit)
                 if not self._run.usage.sees_calls:
-                    cause = self._loss_cause_from_requests(record, commit, cause)
+                    cause = self._infer_loss_cause_from_requests(record, commit, cause)
                 other = None
                 if cause is AnomalyCause.SEQUENCE_GAP:
-                    other = self._fault_before(self._record_steps(record, "refused")[0])
+                    other = self._last_failed_request_before(
+                        self._steps_of_record(record, "refused")[0]
+                    )
                 if cause is AnomalyCause.SKIPPED_AFTER_ERROR:
-                    other = self._refusal_before(record, commit)
+                    other = self._find_rejected_write_before_commit(record, commit)
                 if cause in (AnomalyCause.HIGHEST_OFFSET, AnomalyCause.WRONG_OFFSET):
                     other = self._delivery_matching_commit(
                         commit, same_partition=cause is AnomalyCause.HIGHEST_OFFSET
@@ -119,8 +121,8 @@ class _CauseFinder:
         if self._is_skipped(record, position):
             cause = self._cause_of_skip(record, position, 0.0, inf)
             return ApplicationAnomaly("lost", record, cause)
-        if self._has_later_result_without_commits(position):
-            is_vanished = bool(self._record_steps(record, "acknowledged"))
+        if self._never_commits_but_processed_later_record(position):
+            is_vanished = bool(self._steps_of_record(record, "acknowledged"))
             cause = AnomalyCause.RESULT_VANISHED if is_vanished else AnomalyCause.WENT_ON
             return ApplicationAnomaly("lost", record, cause)
         # A refusal is the likely reason why the application does nothing more.
@@ -128,20 +130,22 @@ class _CauseFinder:
         last = next(reversed([step for step in work if step.kind == "refused"] or work), None)
         return ApplicationAnomaly("stuck", record, AnomalyCause.NOT_REACHED, other=last)
 
-    def _cause_unrelated_to_offsets(self, record: str) -> AnomalyCause | None:
+    def _find_loss_cause_other_than_offsets(self, record: str) -> AnomalyCause | None:
         """Return the cause of a loss that the offsets of the input do not explain."""
         is_request = self._run.inputs[record].partition < 0
-        if self._record_steps(record, "acknowledged"):
+        if self._steps_of_record(record, "acknowledged"):
             return AnomalyCause.RESULT_VANISHED if is_request else None
-        if forwarded := self._record_steps(record, "forwarded"):
+        if forwarded := self._steps_of_record(record, "forwarded"):
             assert forwarded[-1].position is not None
             is_read = forwarded[-1].position.topic in self._run.usage.fetched
             return AnomalyCause.LOST_ON_THE_WAY if is_read else AnomalyCause.SET_ASIDE
-        if self._record_steps(record, "saved") and not self._record_steps(record, "refused"):
+        if self._steps_of_record(record, "saved") and not self._steps_of_record(
+            record, "refused"
+        ):
             return AnomalyCause.SAVED_ONLY
         return AnomalyCause.ANSWERED_EARLY if is_request else None
 
-    def _has_later_result_without_commits(self, position: Position) -> bool:
+    def _never_commits_but_processed_later_record(self, position: Position) -> bool:
         """Return True if a program that never commits has a result for a later record."""
         usage = self._run.usage
         has_group = usage.sees_calls and self._by_kind["resumed"]
@@ -152,12 +156,12 @@ class _CauseFinder:
             for name, other in self._run.inputs.items()
         )
 
-    def _loss_cause_from_requests(
+    def _infer_loss_cause_from_requests(
         self, record: str, commit: RunStep, cause: AnomalyCause
     ) -> AnomalyCause:
         """Return the cause of a loss as far as the requests of a program show it."""
         usage = self._run.usage
-        acknowledged = [step.position for step in self._record_steps(record, "acknowledged")]
+        acknowledged = [step.position for step in self._steps_of_record(record, "acknowledged")]
         if usage.in_memory:
             return AnomalyCause.IN_MEMORY
         if usage.idempotent and any(
@@ -172,7 +176,7 @@ class _CauseFinder:
             return cause
         if acknowledged and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
-        if not usage.awaits_acks and self._record_steps(record, "sent"):
+        if not usage.awaits_acks and self._steps_of_record(record, "sent"):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
 
@@ -183,26 +187,32 @@ class _CauseFinder:
             end.kind == "killed" and end.text
         ):  # that kill only confirms the loss
             return self._cause_of_omitted_result(record, commit)
-        if end.clean and not self._record_steps(record, "refused"):
-            received_s = self._record_steps(record, "received")[-1].at_s
+        if end.clean and not self._steps_of_record(record, "refused"):
+            received_s = self._steps_of_record(record, "received")[-1].at_s
             has_failed = _steps_between(self._by_kind["failed"], received_s, commit.at_s)
             return AnomalyCause.WRITE_DROPPED if has_failed else AnomalyCause.NOT_FLUSHED
-        return self._early_commit_cause_from_requests(record, commit)
+        return self._infer_early_commit_cause_from_requests(record, commit)
 
     def _cause_of_omitted_result(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why a process that kept running committed a record without writing its result."""
-        if not self._record_steps(record, "sent") and self._refusal_before(record, commit):
+        if not self._steps_of_record(
+            record, "sent"
+        ) and self._find_rejected_write_before_commit(record, commit):
             return AnomalyCause.SKIPPED_AFTER_ERROR
-        episode, _ = self._run.episode_of("lost", record)
+        episode, _ = self._run.find_episode_causing_anomaly("lost", record)
         if _steps_between(
-            self._by_kind["failed"], max(self._process_start_before(commit), episode.began_s)
+            self._by_kind["failed"], max(self._process_start_time_of(commit), episode.began_s)
         ):
             return AnomalyCause.WRITE_DROPPED
-        if self._record_steps(record, "received")[0].at_s < self._process_start_before(commit):
+        if self._steps_of_record(record, "received")[0].at_s < self._process_start_time_of(
+            commit
+        ):
             return AnomalyCause.TAKEN_FOR_DONE
-        return self._early_commit_cause_from_requests(record, commit)
+        return self._infer_early_commit_cause_from_requests(record, commit)
 
-    def _early_commit_cause_from_requests(self, record: str, commit: RunStep) -> AnomalyCause:
+    def _infer_early_commit_cause_from_requests(
+        self, record: str, commit: RunStep
+    ) -> AnomalyCause:
         """Return the kind of an early commit, as far as requests show it."""
         if (last := self._last_record_of_commit(commit)) != record and self._run.outputs.get(
             last
@@ -219,7 +229,7 @@ class _CauseFinder:
         if end is None or _steps_between(self._by_kind["received"], commit.at_s, end.at_s):
             return False
         signals = _steps_between(
-            self._by_kind["signalled"], self._process_start_before(commit), commit.at_s
+            self._by_kind["signalled"], self._process_start_time_of(commit), commit.at_s
         )
         return end.kind == "stopped" or bool(signals)
 
@@ -230,14 +240,16 @@ class _CauseFinder:
             commit.position._replace(offset=commit.position.offset - 1), ""
         )
 
-    def _refusal_before(self, record: str, commit: RunStep) -> RunStep | None:
+    def _find_rejected_write_before_commit(
+        self, record: str, commit: RunStep
+    ) -> RunStep | None:
         """Return a refusal of any result between the last delivery of a record and its commit."""
         since_s = max(
-            s.at_s for s in self._record_steps(record, "received") if s.at_s <= commit.at_s
+            s.at_s for s in self._steps_of_record(record, "received") if s.at_s <= commit.at_s
         )
         return next(iter(_steps_between(self._by_kind["refused"], since_s, commit.at_s)), None)
 
-    def _fault_before(self, answer: RunStep) -> RunStep | None:
+    def _last_failed_request_before(self, answer: RunStep) -> RunStep | None:
         """Return the last failed request before a response."""
         return next(reversed(_steps_between(self._by_kind["fault"], 0, answer.at_s)), None)
 
@@ -250,7 +262,7 @@ class _CauseFinder:
             same_partition: True for a record of the commit's partition, False for one of another partition.
         """
         assert commit.position is not None
-        in_partition = self._partition_steps(commit.position, "received")
+        in_partition = self._steps_in_partition(commit.position, "received")
         for step in reversed(_steps_between(self._by_kind["received"], 0, commit.at_s)):
             if (
                 _offset_of(step) + 1 == _offset_of(commit)
@@ -265,13 +277,13 @@ class _CauseFinder:
         A record that the consumer received before a restart or a rebalance must come again.
         """
         since_s = 0.0
-        if received := _steps_between(self._record_steps(record, "received"), 0, until_s):
-            breaks = [*self._by_kind["started"], *self._partition_steps(position, "resumed")]
+        if received := _steps_between(self._steps_of_record(record, "received"), 0, until_s):
+            breaks = [*self._by_kind["started"], *self._steps_in_partition(position, "resumed")]
             later = (step.at_s for step in breaks if step.at_s > received[-1].at_s)
             since_s = min(later, default=inf)
         reads = [
-            *self._partition_steps(position, "received"),
-            *self._partition_steps(position, "began"),
+            *self._steps_in_partition(position, "received"),
+            *self._steps_in_partition(position, "began"),
         ]
         return _any_offset_after(_steps_between(reads, since_s, until_s), position)
 
@@ -279,21 +291,23 @@ class _CauseFinder:
         self, record: str, position: Position, since_s: float, until_s: float
     ) -> AnomalyCause:
         """Return why the consumer did not receive a record between two times."""
-        if _any_offset_after(self._partition_steps(position, "sought"), position):
+        if _any_offset_after(self._steps_in_partition(position, "sought"), position):
             return AnomalyCause.SOUGHT_PAST
-        stored = self._record_steps(record, "stored")
+        stored = self._steps_of_record(record, "stored")
         if stored:
             since_s = max(since_s, stored[0].at_s)
-        resumed = _steps_between(self._partition_steps(position, "resumed"), since_s, until_s)
+        resumed = _steps_between(
+            self._steps_in_partition(position, "resumed"), since_s, until_s
+        )
         if any(_offset_of(step) < 0 for step in resumed):
             return AnomalyCause.SKIPPED
         if not self._is_skipped(record, position, until_s):
             return AnomalyCause.WRONG_OFFSET
-        if not self._partition_steps(position, "resumed") and self._by_kind["started"]:
+        if not self._steps_in_partition(position, "resumed") and self._by_kind["started"]:
             return AnomalyCause.NO_GROUP
         return AnomalyCause.SOUGHT_PAST if resumed else AnomalyCause.SKIPPED
 
-    def _process_start_before(self, step: RunStep) -> float:
+    def _process_start_time_of(self, step: RunStep) -> float:
         """Return the start time of the process that made a step."""
         starts = _steps_between(self._by_kind["started"], 0, step.at_s)
         return starts[-1].at_s if starts else 0.0
@@ -301,16 +315,18 @@ class _CauseFinder:
     def _cause_of_loss(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why the offset after an unprocessed record was committed."""
         position = self._run.inputs[record]
-        since_s = self._process_start_before(commit)
-        received = _steps_between(self._record_steps(record, "received"), since_s, commit.at_s)
+        since_s = self._process_start_time_of(commit)
+        received = _steps_between(
+            self._steps_of_record(record, "received"), since_s, commit.at_s
+        )
         if not received:
             return self._cause_of_skip(record, position, since_s, commit.at_s)
-        if not self._record_steps(record, "sent") and any(
+        if not self._steps_of_record(record, "sent") and any(
             received[-1].at_s < step.at_s < commit.at_s and _offset_of(step) < 0
-            for step in self._partition_steps(position, "resumed")
+            for step in self._steps_in_partition(position, "resumed")
         ):
             return AnomalyCause.SKIPPED  # after a rebalance before the first commit
-        sent = _steps_between(self._record_steps(record, "sent"), 0, commit.at_s)
+        sent = _steps_between(self._steps_of_record(record, "sent"), 0, commit.at_s)
         answers = [self._answers[step.number] for step in sent if step.number in self._answers]
         refused = [
             answer
@@ -321,39 +337,41 @@ class _CauseFinder:
             return self._run.vanished.get(record, AnomalyCause.RESULT_VANISHED)
         if self._is_shutdown_commit(commit) and (refused or not sent):
             return AnomalyCause.COMMIT_AT_END
-        if refused and self._continued_after_refusal(refused[-1], commit):
-            return self._cause_of_ignored_refusal(refused)
+        if refused and self._has_continued_after_rejected_write(refused[-1], commit):
+            return self._cause_of_loss_after_rejected_write(refused)
         if any(answer.kind == "unconfirmed" for answer in answers):
             return AnomalyCause.NOT_ACKNOWLEDGED
-        return self._early_commit_cause_from_calls(record, commit, sent)
+        return self._infer_early_commit_cause_from_client_calls(record, commit, sent)
 
-    def _cause_of_ignored_refusal(self, refused: Sequence[RunStep]) -> AnomalyCause:
+    def _cause_of_loss_after_rejected_write(
+        self, rejected_writes: Sequence[RunStep]
+    ) -> AnomalyCause:
         """Return the cause of a loss after a refused result: the application or its client library."""
         usage = self._run.usage
-        unseen = all(answer.number in self._run.unseen for answer in refused)
+        unseen = all(answer.number in self._run.unseen for answer in rejected_writes)
         if not unseen and usage.sees_calls:
             return AnomalyCause.ERROR_SWALLOWED
-        if _OUT_OF_SEQUENCE in refused[0].text.lower().replace("_", ""):
+        if _OUT_OF_SEQUENCE in rejected_writes[0].text.lower().replace("_", ""):
             return AnomalyCause.SEQUENCE_GAP
         if usage.transactional:
             return AnomalyCause.CLIENT_COMMITTED
         return AnomalyCause.ERROR_UNSEEN if unseen else AnomalyCause.ERROR_SWALLOWED
 
-    def _early_commit_cause_from_calls(
-        self, record: str, commit: RunStep, sent: Sequence[RunStep]
+    def _infer_early_commit_cause_from_client_calls(
+        self, record: str, commit: RunStep, send_steps: Sequence[RunStep]
     ) -> AnomalyCause:
         """Return why the application committed before it had a response for the result."""
         last = self._last_record_of_commit(commit)
         if last != record and _steps_between(
-            self._record_steps(last, "acknowledged"), 0, commit.at_s
+            self._steps_of_record(last, "acknowledged"), 0, commit.at_s
         ):
             return AnomalyCause.HIGHEST_OFFSET
-        end = self._process_exit_after(sent[-1]) if sent else None
-        if end and end.kind == "stopped" and sent[-1].number not in self._answers:
+        end = self._process_exit_after(send_steps[-1]) if send_steps else None
+        if end and end.kind == "stopped" and send_steps[-1].number not in self._answers:
             return AnomalyCause.NOT_FLUSHED
         if commit.automatic:
             return AnomalyCause.AUTO_COMMIT
-        return AnomalyCause.NOT_AWAITED if sent else AnomalyCause.COMMIT_FIRST
+        return AnomalyCause.NOT_AWAITED if send_steps else AnomalyCause.COMMIT_FIRST
 
     def _is_shutdown_commit(self, commit: RunStep) -> bool:
         """Return True if the application committed because SIGTERM or an error ended it."""
@@ -363,7 +381,7 @@ class _CauseFinder:
         if end is None or end.kind != "stopped":
             return False
         answers = _steps_between(
-            self._answers.values(), self._process_start_before(commit), commit.at_s
+            self._answers.values(), self._process_start_time_of(commit), commit.at_s
         )
         return any(answer.kind == "refused" and answer.text in end.text for answer in answers)
 
@@ -371,7 +389,7 @@ class _CauseFinder:
         """Return the exit of the process that made a step, or None if it kept running."""
         return next(iter(_steps_between(self._ended, step.at_s)), None)
 
-    def _continued_after_refusal(self, refusal: RunStep, commit: RunStep) -> bool:
+    def _has_continued_after_rejected_write(self, refusal: RunStep, commit: RunStep) -> bool:
         """Return True if the application itself committed, or read on, after an error.
 
         A consumer with auto-commit commits when it is closed, even because of that error.
@@ -381,13 +399,13 @@ class _CauseFinder:
 
     def cause_of_duplicate(self, record: str) -> AnomalyCause:
         """Return why a record has too many results."""
-        received = self._record_steps(record, "received")
-        sent = self._record_steps(record, "sent")
+        received = self._steps_of_record(record, "received")
+        sent = self._steps_of_record(record, "sent")
         usage = self._run.usage
         if sent and len(self._run.outputs[record]) > len(sent):
             is_renumbered = usage.idempotent and not usage.sees_calls
             return AnomalyCause.RENUMBERED if is_renumbered else AnomalyCause.RETRY
-        episode, end_s = self._run.episode_of("duplicated", record)
+        episode, end_s = self._run.find_episode_causing_anomaly("duplicated", record)
         pairs = [
             pair for pair in pairwise(received) if episode.began_s <= pair[1].at_s <= end_s
         ]
@@ -398,7 +416,7 @@ class _CauseFinder:
             cause = self._cause_of_redelivery(position, one.at_s, other.at_s)
             if cause is AnomalyCause.REBALANCED and not usage.sees_calls:
                 # After a fault, joining the group again is only the way in which a client recovers.
-                if self._run.excuses_repeats(episode.began_s, end_s):
+                if self._run.are_duplicates_unavoidable(episode.began_s, end_s):
                     continue
                 if _steps_between(self._by_kind["fault"], episode.began_s, end_s):
                     return AnomalyCause.SENT_AGAIN
@@ -410,16 +428,18 @@ class _CauseFinder:
         self, position: Position, since_s: float, until_s: float
     ) -> AnomalyCause | None:
         """Return why the consumer received the record at a position twice; None if unknown."""
-        commits = _steps_between(self._partition_steps(position, "committed"), 0, until_s)
+        commits = _steps_between(self._steps_in_partition(position, "committed"), 0, until_s)
         is_committed = _any_offset_after(commits, position)
-        resumed = _steps_between(self._partition_steps(position, "resumed"), since_s, until_s)
-        sought = _steps_between(self._partition_steps(position, "sought"), since_s, until_s)
+        resumed = _steps_between(
+            self._steps_in_partition(position, "resumed"), since_s, until_s
+        )
+        sought = _steps_between(self._steps_in_partition(position, "sought"), since_s, until_s)
         if is_committed and any(_offset_of(step) <= position.offset for step in sought):
             return AnomalyCause.SOUGHT_BACK
         if resumed and _offset_of(resumed[-1]) > position.offset:
             return AnomalyCause.BEHIND_END
         if ends := _steps_between(self._ended, since_s, until_s):
-            if not self._partition_steps(position, "resumed") or (
+            if not self._steps_in_partition(position, "resumed") or (
                 is_committed and resumed and _offset_of(resumed[-1]) < 0
             ):
                 return AnomalyCause.FROM_BEGINNING
@@ -441,9 +461,11 @@ class _CauseFinder:
         if self._is_commit_off_by_one(position):
             return AnomalyCause.ONE_BEHIND
         signals = _steps_between(
-            self._by_kind["signalled"], self._process_start_before(end), end.at_s
+            self._by_kind["signalled"], self._process_start_time_of(end), end.at_s
         )
-        since_s = self._run.episode_of("duplicated", self._record_at[position])[0].began_s
+        since_s = self._run.find_episode_causing_anomaly(
+            "duplicated", self._record_at[position]
+        )[0].began_s
         setbacks = [
             step for kind in ("failed", "refused", "disrupted") for step in self._by_kind[kind]
         ]
@@ -455,7 +477,7 @@ class _CauseFinder:
         last = {source[:2]: source for source in sorted(self._run.inputs.values())}
         committed = [step.position for step in self._by_kind["committed"]]
         return position in committed and all(
-            [step.position for step in self._partition_steps(source, "committed")[-1:]]
+            [step.position for step in self._steps_in_partition(source, "committed")[-1:]]
             == [source]
             and self._run.outputs.get(self._record_at[source])
             for source in last.values()
@@ -471,7 +493,7 @@ class _CauseFinder:
             # The requests of a process may come from one thread for each partition.
             sender = None if self._run.usage.sees_calls else source[:2]
             first = next(iter(self._run.outputs.get(record, ())), None)
-            for step in self._record_steps(record, "acknowledged"):
+            for step in self._steps_of_record(record, "acknowledged"):
                 if first is not None and step.position == first:
                     stored[first[:2], sender].append((step.number, first.offset, record))
         for results in stored.values():

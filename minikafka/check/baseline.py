@@ -15,8 +15,8 @@ from minikafka.check.input_records import find_record_ids
 from minikafka.check.result_fields import (
     are_all_totals_higher,
     fingerprint,
+    fingerprint_without_numbers,
     last_result_per_key,
-    non_numeric_shape,
 )
 from minikafka.check.results import COMMAND, LOGS, AppResult, is_internal_topic
 
@@ -102,7 +102,7 @@ class Baseline(Struct):
         return all(sink in LOGS.values() for sink in self.sinks)
 
     @property
-    def shows_early_commits(self) -> bool:
+    def can_detect_early_commits(self) -> bool:
         """True if the results show at each commit whether its records are finished.
 
         A transaction's results appear a moment after its commit, and those in memory are not durable.
@@ -119,7 +119,7 @@ class Baseline(Struct):
         """Leave fields out of the comparison. A field keeps the first rule that applied to it."""
         self.ignored = dict.fromkeys(fields, rule) | self.ignored
 
-    def limited_to(self, records: Collection[str]) -> Baseline:
+    def restrict_to_records(self, records: Collection[str]) -> Baseline:
         """Return the baseline of a run that got only some of the records."""
         return replace(
             self,
@@ -151,7 +151,7 @@ class Baseline(Struct):
         """Return the input records that any of the results belongs to."""
         return {name for result in results for name in self.record_ids_of(result)}
 
-    def relevant_results(self, results: Iterable[AppResult]) -> list[AppResult]:
+    def select_results_to_compare(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the results that are in a compared sink and that come from the input."""
         in_sinks = [result for result in results if result.sink in self.sinks]
         if self.compare == "ids":
@@ -167,7 +167,7 @@ class Baseline(Struct):
     ) -> dict[str, dict[str, list[AppResult]]]:
         """Return the relevant results, grouped by input record and then by sink."""
         grouped: dict[str, dict[str, list[AppResult]]] = defaultdict(lambda: defaultdict(list))
-        for result in self.relevant_results(results):
+        for result in self.select_results_to_compare(results):
             for name in self.record_ids_of(result):
                 grouped[name][result.sink].append(result)
         return grouped
@@ -185,9 +185,10 @@ class Baseline(Struct):
         """
         results = list(results)
         if self.compare != "ids":
-            missing, extra = self.differences(results)
+            missing, extra = self.missing_and_extra_results(results)
             is_whole = not missing or (
-                self.compares_state and are_all_totals_higher(missing, extra, self.ignored)
+                self.compares_aggregated_state
+                and are_all_totals_higher(missing, extra, self.ignored)
             )
             return [] if is_whole else [SOME_RESULT]
         by_record = self.group_by_record(results)
@@ -212,11 +213,11 @@ class Baseline(Struct):
         return None
 
     @property
-    def compares_state(self) -> bool:
+    def compares_aggregated_state(self) -> bool:
         """True if the compared results are a state, in which a repeat changes values."""
         return self.compare == "last" or self.overwrites
 
-    def differences(
+    def missing_and_extra_results(
         self, results: Iterable[AppResult], *, totals: bool = False
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results of the baseline that are missing, and those that are too many.
@@ -225,7 +226,7 @@ class Baseline(Struct):
             totals: compare the last result of each key with the fields in `totals`.
         """
         expected = self.results
-        actual = self.relevant_results(results)
+        actual = self.select_results_to_compare(results)
         ignored = self.ignored.keys() - (self.totals if totals else ())
         if totals or self.compare == "last":
             expected = last_result_per_key(expected)
@@ -248,7 +249,7 @@ class Baseline(Struct):
             result for result in without_id if result.sink != COMMAND
         )
 
-    def changed_sums(
+    def find_mismatched_totals(
         self, results: Iterable[AppResult]
     ) -> tuple[list[AppResult], list[AppResult]]:
         """Return the expected totals without an id that are missing, and the actual ones."""
@@ -257,14 +258,22 @@ class Baseline(Struct):
         missing = subtract_results(self.sums, actual, ignored)
         extra = subtract_results(actual, self.sums, ignored)
         old, new = (
-            Counter(non_numeric_shape(result, ignored) for result in side)
+            Counter(fingerprint_without_numbers(result, ignored) for result in side)
             for side in (missing, extra)
         )
         # A total for each minute or batch can be spread over more results than without faults.
         shapes = {shape for shape in old if new[shape] <= old[shape]}
         return (
-            [result for result in missing if non_numeric_shape(result, ignored) in shapes],
-            [result for result in extra if non_numeric_shape(result, ignored) in shapes],
+            [
+                result
+                for result in missing
+                if fingerprint_without_numbers(result, ignored) in shapes
+            ],
+            [
+                result
+                for result in extra
+                if fingerprint_without_numbers(result, ignored) in shapes
+            ],
         )
 
 

@@ -21,7 +21,7 @@ from minikafka.check.check_impossible import (
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import find_record_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.omissions import format_fields, omission_remarks
+from minikafka.check.omissions import describe_ignored_fields, format_fields
 from minikafka.check.result_fields import (
     BYTES,
     KEY,
@@ -29,8 +29,8 @@ from minikafka.check.result_fields import (
     field_matches_name,
     fields_of,
     fingerprint,
-    is_total,
     last_result_per_key,
+    looks_like_aggregate,
 )
 from minikafka.check.results import (
     COMMAND,
@@ -67,13 +67,15 @@ def derive_baseline(
     """
     first = runs[0]
     baseline = Baseline(
-        list(topics), _find_result_sinks(options, topics, first), usage=_common_usage(runs)
+        list(topics), _find_result_sinks(options, topics, first), usage=_merge_kafka_usage(runs)
     )
     baseline.dead_letter_topics = list(options.dead_letters)
     baseline.dead_letter_count = len(baseline.dead_letters(first.results))
     _check_input_accepted(options, baseline, first)
     candidates = baseline.sinks
-    named = dict.fromkeys(result.sink for result in baseline.relevant_results(first.results))
+    named = dict.fromkeys(
+        result.sink for result in baseline.select_results_to_compare(first.results)
+    )
     raw = [
         result for result in first.results if result.undecoded and result.sink in baseline.sinks
     ]
@@ -86,21 +88,21 @@ def derive_baseline(
     user_ignored = _fields_ignored_by_user(options, candidate_results)
     baseline.ignore_fields("ignored", user_ignored)
     baseline.startup = {fingerprint(result, user_ignored) for result in first.before}
-    if not baseline.relevant_results(first.results) or _may_stdout_be_only_a_log(
-        options, baseline, first
-    ):
+    if not baseline.select_results_to_compare(
+        first.results
+    ) or _may_stdout_hold_logs_instead_of_results(options, baseline, first):
         raise CheckImpossible(_explain_no_results(options, baseline, first), first.output)
     for run in runs:
-        refuse_old_results(baseline, run, first)
+        check_no_results_from_earlier_run(baseline, run, first)
     if baseline.compare == "ids":
-        _count_results(baseline, runs)
+        _store_expected_result_counts(baseline, runs)
         if options.compare is None and not baseline.has_only_log_sinks:
-            _find_totals_without_id(baseline, runs, candidates, user_ignored)
+            _store_expected_totals(baseline, runs, candidates, user_ignored)
         baseline.keeps_order = not options.program or all(
             _preserves_input_order(baseline, r) for r in runs
         )
     else:
-        _choose_comparison(baseline, runs, may_compare_last=options.compare is None)
+        _choose_result_comparison_mode(baseline, runs, may_compare_last=options.compare is None)
     _check_values_comparable(baseline, has_ignored=BYTES in user_ignored)
     passed_on = [
         result for result in first.results if result.sink in baseline.intermediate_topics
@@ -110,11 +112,13 @@ def derive_baseline(
     baseline.basis = _describe_baseline(
         baseline, runs, baseline.ignored.keys() - baseline.totals
     )
-    baseline.remarks += _baseline_remarks(options, baseline, first, candidates)
+    baseline.remarks += _describe_baseline_caveats(options, baseline, first, candidates)
     return baseline
 
 
-def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun) -> None:
+def check_no_results_from_earlier_run(
+    baseline: Baseline, run: ObservedRun, first: ObservedRun
+) -> None:
     """Refuse a run that begins with results of another run.
 
     Raises:
@@ -133,7 +137,7 @@ def refuse_old_results(baseline: Baseline, run: ObservedRun, first: ObservedRun)
         )
 
 
-def _common_usage(runs: Sequence[ObservedRun]) -> KafkaUsage:
+def _merge_kafka_usage(runs: Sequence[ObservedRun]) -> KafkaUsage:
     first = runs[0].usage
     return replace(
         first,
@@ -154,7 +158,7 @@ def _find_result_sinks(
     written = [
         result for result in _records_written(run) if result.sink not in options.dead_letters
     ]
-    if sinks or all(result.looks_rejected for result in written):
+    if sinks or all(result.looks_like_dead_letter for result in written):
         return sinks or [LOGS["stdout"]]
     # A topic that the application reads is a step on the way, unless some record ends there.
     final = [result for result in written if result.sink not in run.usage.fetched]
@@ -182,7 +186,7 @@ def _check_input_accepted(options: CheckOptions, baseline: Baseline, run: Observ
         result
         for result in _records_written(run)
         if result.sink not in baseline.sinks
-        and (result.looks_rejected or result.sink in options.dead_letters)
+        and (result.looks_like_dead_letter or result.sink in options.dead_letters)
     ]
     has_results = not baseline.has_only_log_sinks and any(
         result.sink in baseline.sinks for result in run.results
@@ -224,7 +228,7 @@ def _check_values_comparable(baseline: Baseline, *, has_ignored: bool) -> None:
     )
 
 
-def _may_stdout_be_only_a_log(
+def _may_stdout_hold_logs_instead_of_results(
     options: CheckOptions, baseline: Baseline, run: ObservedRun
 ) -> bool:
     """Return True if standard output was not named, and may be only a log."""
@@ -296,7 +300,7 @@ def _fields_ignored_by_user(options: CheckOptions, results: Sequence[AppResult])
 # --- results with ids --------------------------------------------------------------------------
 
 
-def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
+def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
     """Set the number of results of each record, and the fields in which the runs differ."""
     grouped_runs = [baseline.group_by_record(run.results) for run in runs]
     disputed = 0
@@ -320,10 +324,12 @@ def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
             baseline.ignore_fields("varying", differing_fields(own))
     agreed = sum(map(_has_result, baseline.counts.values()))
     if agreed < AGREEMENT * (agreed + disputed) or not agreed:
-        raise _disagreement_error(baseline, runs)
-    baseline.results = baseline.relevant_results(runs[0].results)
-    baseline.ignore_fields("sequence", _generated_sequence_fields(baseline, runs))
-    lasts = [last_result_per_key(baseline.relevant_results(run.results)) for run in runs]
+        raise _build_runs_differ_error(baseline, runs)
+    baseline.results = baseline.select_results_to_compare(runs[0].results)
+    baseline.ignore_fields("sequence", _find_auto_increment_fields(baseline, runs))
+    lasts = [
+        last_result_per_key(baseline.select_results_to_compare(run.results)) for run in runs
+    ]
     # Two results per key, on average, suggest updates of a state such as a running total.
     if (
         len(runs) > 1
@@ -338,7 +344,7 @@ def _count_results(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
         }
 
 
-def _find_totals_without_id(
+def _store_expected_totals(
     baseline: Baseline,
     runs: Sequence[ObservedRun],
     sinks: Sequence[str],
@@ -370,9 +376,9 @@ def _find_totals_without_id(
     baseline.sums = [
         result
         for result in without_id[0]
-        if is_total(result, ignored) and fingerprint(result, ignored) not in old
+        if looks_like_aggregate(result, ignored) and fingerprint(result, ignored) not in old
     ]
-    if any(baseline.changed_sums(run.results)[0] for run in runs):
+    if any(baseline.find_mismatched_totals(run.results)[0] for run in runs):
         baseline.sums = []
     if not baseline.sums:
         baseline.sums_ignored = {}
@@ -406,7 +412,7 @@ def _is_number(text: str) -> bool:
     return re.fullmatch(r"-?\d+(\.\d+)?", text) is not None
 
 
-def _generated_sequence_fields(
+def _find_auto_increment_fields(
     baseline: Baseline, runs: Sequence[ObservedRun]
 ) -> Iterator[str]:
     """Yield the fields with consecutive numbers, unless the runs show that they are input data.
@@ -443,7 +449,7 @@ def _consecutive_number_fields(results: Sequence[AppResult]) -> Iterator[str]:
 # --- results without ids -----------------------------------------------------------------------
 
 
-def _choose_comparison(
+def _choose_result_comparison_mode(
     baseline: Baseline, runs: Sequence[ObservedRun], *, may_compare_last: bool
 ) -> None:
     """Set the results that are compared, and the fields in which the runs differ.
@@ -451,14 +457,15 @@ def _choose_comparison(
     Args:
         may_compare_last: True if the last result of each key may be compared instead of all.
     """
-    everything = [baseline.relevant_results(run.results) for run in runs]
+    everything = [baseline.select_results_to_compare(run.results) for run in runs]
     lasts = [last_result_per_key(results) for results in everything]
     baseline.overwrites = any(run.overwrites for run in runs)
     if baseline.has_only_log_sinks and baseline.compare == "all":
         _keep_common_log_lines(baseline, runs, everything)
         return
-    is_steadier = _has_same_size(lasts) and (
-        not _has_same_size(everything) or differing_fields(lasts) < differing_fields(everything)
+    is_steadier = _have_equal_result_counts(lasts) and (
+        not _have_equal_result_counts(everything)
+        or differing_fields(lasts) < differing_fields(everything)
     )
     # Only a program that updates its keys, twice on average, has a last state to compare.
     if may_compare_last and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
@@ -470,7 +477,7 @@ def _choose_comparison(
         # A table numbers its rows in order of arrival, usually in its first column or in `id`.
         baseline.ignore_fields(
             "sequence",
-            {"1", "id"} & _order_dependent_serial_fields(compared, set(baseline.ignored)),
+            {"1", "id"} & _find_order_dependent_counter_fields(compared, set(baseline.ignored)),
         )
     baseline.startup = {fingerprint(result, baseline.ignored) for result in runs[0].before}
     baseline.results = everything[0]
@@ -478,23 +485,23 @@ def _choose_comparison(
         fields_of(result).keys() - baseline.ignored - {KEY} for result in compared[0]
     )
     if (
-        (baseline.compares_state and differing and not has_values)
-        or any(any(baseline.differences(run.results)) for run in runs[1:])
+        (baseline.compares_aggregated_state and differing and not has_values)
+        or any(any(baseline.missing_and_extra_results(run.results)) for run in runs[1:])
         or (
             baseline.output_topics
             and any(_accumulates_across_runs(name, lasts) for name in differing)
         )
     ):
-        raise _disagreement_error(baseline, runs)
-    if not baseline.compares_state:
+        raise _build_runs_differ_error(baseline, runs)
+    if not baseline.compares_aggregated_state:
         _assign_results_to_records(baseline, runs)
 
 
-def _has_same_size(runs: Sequence[Sequence[AppResult]]) -> bool:
+def _have_equal_result_counts(runs: Sequence[Sequence[AppResult]]) -> bool:
     return len({len(results) for results in runs}) == 1
 
 
-def _order_dependent_serial_fields(
+def _find_order_dependent_counter_fields(
     runs: Sequence[Sequence[AppResult]], ignored: set[str]
 ) -> set[str]:
     """Return the fields that number the results, if the runs give a result different numbers."""
@@ -506,14 +513,16 @@ def _order_dependent_serial_fields(
     )
 
 
-def _accumulates_across_runs(field: str, lasts: Sequence[Sequence[AppResult]]) -> bool:
+def _accumulates_across_runs(
+    field: str, final_results_per_run: Sequence[Sequence[AppResult]]
+) -> bool:
     """Return True if a total continues from the value that it reached in the first run.
 
     A run that shares a store with the first one adds the same input again, which doubles each total.
     """
     first, *later = (
         {result.key: fields_of(result).get(field, "") for result in results}
-        for results in lasts
+        for results in final_results_per_run
     )
     return len(first) > 1 and all(
         _is_number(value)
@@ -547,7 +556,7 @@ def _keep_common_log_lines(
             baseline.results.append(line)
     # Many lines of a log are not results, so a small common part is enough.
     if len(baseline.results) < (1 - AGREEMENT) * len(lines[0]) or not baseline.results:
-        raise _disagreement_error(baseline, runs)
+        raise _build_runs_differ_error(baseline, runs)
     _assign_results_to_records(baseline, runs)
 
 
@@ -567,8 +576,10 @@ def _assign_results_to_records(baseline: Baseline, runs: Sequence[ObservedRun]) 
 # --- words -------------------------------------------------------------------------------------
 
 
-def _disagreement_error(baseline: Baseline, runs: Sequence[ObservedRun]) -> CheckImpossible:
-    first, *later = (len(baseline.relevant_results(run.results)) for run in runs)
+def _build_runs_differ_error(
+    baseline: Baseline, runs: Sequence[ObservedRun]
+) -> CheckImpossible:
+    first, *later = (len(baseline.select_results_to_compare(run.results)) for run in runs)
     if later and not min(later):
         return SharedState(
             f"the runs share state: the first run without faults has {format_count(first, 'result')}, "
@@ -619,7 +630,7 @@ def _describe_baseline(
     return f"Without faults, {text}"
 
 
-def _baseline_remarks(
+def _describe_baseline_caveats(
     options: CheckOptions, baseline: Baseline, run: ObservedRun, candidates: Sequence[str]
 ) -> Iterator[str]:
     summed = {(total.sink, total.key) for total in baseline.sums if total.sink != COMMAND}
@@ -664,7 +675,7 @@ def _baseline_remarks(
         )
     printed_before = {result.value for result in run.before}
     results = [r for r in run.results if r.sink in candidates and r.value not in printed_before]
-    yield from omission_remarks(
+    yield from describe_ignored_fields(
         baseline, baseline.results if baseline.has_only_log_sinks else results
     )
     if not baseline.keeps_order:

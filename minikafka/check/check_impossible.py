@@ -42,7 +42,7 @@ class TopicsMissing(Exception):
 
 
 @contextmanager
-def refusing_invalid_input() -> Iterator[None]:
+def translate_input_errors() -> Iterator[None]:
     """Report an invalid file, record or schema as `CheckImpossible`."""
     try:
         yield
@@ -50,7 +50,7 @@ def refusing_invalid_input() -> Iterator[None]:
         raise CheckImpossible(str(error)) from error
 
 
-read_user_file = refusing_invalid_input()(read_text)
+read_user_file = translate_input_errors()(read_text)
 
 
 def suggest_error_fix(output: Sequence[str]) -> str:

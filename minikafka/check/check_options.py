@@ -18,7 +18,7 @@ from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
 from minikafka.core.base.placeholders import PLACEHOLDERS, check_placeholders, names_in
 from minikafka.harness.input_sources import TOPIC
-from minikafka.harness.passwords import password_mask, value_mask
+from minikafka.harness.passwords import make_value_masker, password_mask
 from minikafka.harness.template import from_template
 from minikafka.system import command_line, split_command
 
@@ -162,7 +162,11 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     def configs(self) -> dict[str, str]:
         """The broker configs, without node ids, because the faults refer to brokers 1, 2 and 3."""
         ids = ("node.id", "broker.id")
-        return {name: value.strip() for name, value in self.pairs("config") if name not in ids}
+        return {
+            name: value.strip()
+            for name, value in self.name_value_pairs("config")
+            if name not in ids
+        }
 
     @property
     def faults(self) -> list[str]:
@@ -171,7 +175,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         chosen = known if not self.fault or "all" in self.fault else self.fault
         return [name for name in known if name in chosen and name not in self.skip_fault]
 
-    def asks_for(self, fault: str) -> bool:
+    def is_fault_requested(self, fault: str) -> bool:
         """Return True if the user has named the fault, so that the application must survive it."""
         return fault in self.fault or "all" in self.fault
 
@@ -217,7 +221,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
             )
         return host.strip("[]"), int(port)
 
-    def pairs(self, option: str) -> list[tuple[str, str]]:
+    def name_value_pairs(self, option: str) -> list[tuple[str, str]]:
         """Return the names and values of `env`, `header` or `config`."""
         pairs = []
         for text in getattr(self, option):
@@ -245,7 +249,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         return match[1].upper(), match[2]
 
     @property
-    def relayed(self) -> dict[str, tuple[str, int]]:
+    def proxied_servers(self) -> dict[str, tuple[str, int]]:
         """The host and the port of each `{via:…}` and `{via_port:…}`, by its name."""
         servers = {}
         if any(
@@ -266,7 +270,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         files = (read_user_file(self.path(name), "--file") for name in self.file)
         return [*self.program, *self.env, *(getattr(self, name) for name in _COMMANDS), *files]
 
-    def uses(self, placeholder: str) -> bool:
+    def uses_placeholder(self, placeholder: str) -> bool:
         """Return True if an argument, a variable, a file or a command has the placeholder."""
         return placeholder in names_in(self._texts_with_placeholders())
 
@@ -281,12 +285,14 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         if not is_shared:
             return mask
         topics = [*self.topics, *self.output, *self.dead_letters]
-        mask_values = value_mask([*self.env, *self.header], harmless=topics)
+        mask_values = make_value_masker([*self.env, *self.header], harmless=topics)
         return lambda text: mask(mask_values(text))
 
-    def again(self, selection: int | str, *, is_shared: bool = False) -> str:
+    def replay_command(self, selection: int | str, *, is_shared: bool = False) -> str:
         """Return the command that repeats one seed or episode, without its passwords."""
-        stored = read_options(self.name, {}, whole=False) if self.name else CheckOptions()
+        stored = (
+            read_options(self.name, {}, require_complete=False) if self.name else CheckOptions()
+        )
         words = ["minikafka", "check", *filter(None, [self.name or self.application])]
         for name in self.__struct_fields__:
             value = getattr(self, name)
@@ -304,14 +310,14 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
 
 
 def read_options(
-    name: str | None, given: Mapping[str, Any], *, whole: bool = True
+    name: str | None, overrides: Mapping[str, Any], *, require_complete: bool = True
 ) -> CheckOptions:
     """Return the options of a check.
 
     Args:
         name: `module:name` of an application, or the name of a table in `pyproject.toml`.
-        given: options that override the table. Options whose value is None are ignored.
-        whole: if False, incomplete options are accepted.
+        overrides: options that override the table. Options whose value is None are ignored.
+        require_complete: if False, incomplete options are accepted.
 
     Raises:
         CheckImpossible: an option is wrong.
@@ -321,8 +327,8 @@ def read_options(
         values["application"] = name
     elif name is not None:
         values |= _read_pyproject_check(name)
-    _drop_conflicting_options(values, given)
-    for option, value in given.items():
+    _drop_conflicting_options(values, overrides)
+    for option, value in overrides.items():
         if value is not None:
             values[option] = _normalize_option_value(option, value, "the check")
     if "application" in values:
@@ -337,7 +343,7 @@ def read_options(
         flag = re.split(r"\W", field_path)[0].replace("_", "-")
         why = f"must be {_CHOICES[flag]}" if flag in _CHOICES else f"is wrong: {why}"
         raise CheckImpossible(f"--{flag} {why}") from error
-    if whole:
+    if require_complete:
         _check_application(options)
         _check_input(options)
         _check_program(options)
@@ -345,12 +351,12 @@ def read_options(
     return options
 
 
-def _drop_conflicting_options(values: dict[str, Any], given: Mapping[str, Any]) -> None:
+def _drop_conflicting_options(values: dict[str, Any], overrides: Mapping[str, Any]) -> None:
     """Remove the stored options that contradict a given one."""
-    if given.get("episode") is not None and given.get("runs") is not None:
+    if overrides.get("episode") is not None and overrides.get("runs") is not None:
         raise CheckImpossible("--episode runs once: leave out --runs")
     for option, rival in _RIVALS.items():
-        if given.get(option) is not None:
+        if overrides.get(option) is not None:
             values.pop(rival, None)
 
 
@@ -442,8 +448,8 @@ def _check_application(options: CheckOptions) -> None:
         given.append("results")
     given += [
         f"{{{name}}}"
-        for name in ("http", "dir", "instance", *options.relayed)
-        if options.uses(name)
+        for name in ("http", "dir", "instance", *options.proxied_servers)
+        if options.uses_placeholder(name)
     ]
     if given:
         flag = given[0] if "{" in given[0] else "--" + given[0].replace("_", "-")
@@ -460,7 +466,7 @@ def _check_input(options: CheckOptions) -> None:
                 raise CheckImpossible(f"{flag} {name} is also an input topic")
     if both := [name for name in options.dead_letters if name in options.output]:
         raise CheckImpossible(f"{both[0]} is named by --output and --dead-letters: choose one")
-    options.pairs("header")
+    options.name_value_pairs("header")
     record_options = [
         name for name in ("input", "key", "header", "schema") if getattr(options, name)
     ]
@@ -476,7 +482,7 @@ def _check_input(options: CheckOptions) -> None:
 
 
 def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None:
-    relays = [name for name in names_in([text]) if ":" in name]  # `relayed` checks their form
+    relays = [name for name in names_in([text]) if ":" in name]  # see `proxied_servers`
     try:
         check_placeholders(
             text, where, foreign=foreign, known=(*PLACEHOLDERS, "instance", *relays)
@@ -486,8 +492,8 @@ def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None
 
 
 def _check_program(options: CheckOptions) -> None:
-    options.relayed  # noqa: B018 - it checks their form
-    for name, value in options.pairs("env"):
+    options.proxied_servers  # noqa: B018 - it checks their form
+    for name, value in options.name_value_pairs("env"):
         _check_placeholders(value, f"--env {name}")
     for name in _COMMANDS:
         command = getattr(options, name)
@@ -498,12 +504,12 @@ def _check_program(options: CheckOptions) -> None:
         _check_placeholders(command or "", f"--{name}")
     for name in options.file:
         _check_placeholders(read_user_file(options.path(name), "--file"), name, foreign=True)
-    if options.receiver_port == 0 and not options.uses("http"):
+    if options.receiver_port == 0 and not options.uses_placeholder("http"):
         raise CheckImpossible(
             "--results http needs the placeholder {http}, for example --env URL={http}/orders; "
             "for a port that the program has in its code, write --results http:PORT"
         )
-    if options.receiver_port is None and options.uses("http"):
+    if options.receiver_port is None and options.uses_placeholder("http"):
         raise CheckImpossible("the placeholder {http} needs --results http")
     if (options.fixed_address or options.receiver_port) and (options.jobs or 1) > 1:
         raise CheckImpossible(

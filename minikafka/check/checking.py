@@ -116,7 +116,7 @@ def check_application(
 
 
 def execute_check(
-    options: CheckOptions, progress: Progress | None = None, drive: Drive | None = None
+    options: CheckOptions, progress: Progress | None = None, run_coroutine: Drive | None = None
 ) -> Verdict:
     """Run a check, and write the files that the options name.
 
@@ -131,11 +131,11 @@ def execute_check(
     if options.program:
         from minikafka.check.program_check import ProgramCheck
 
-        check = ProgramCheck(options, progress, drive or _run_in_new_loop)
+        check = ProgramCheck(options, progress, run_coroutine or _run_in_new_loop)
     else:
         from minikafka.check.simulated.application_check import ApplicationCheck
 
-        check = ApplicationCheck(options, progress, drive or _run_in_new_loop)
+        check = ApplicationCheck(options, progress, run_coroutine or _run_in_new_loop)
 
     def finalize_verdict(verdict: Verdict) -> Verdict:
         seconds = time.monotonic() - began_s  # noqa: TID251

@@ -103,31 +103,31 @@ class Episode(NamedTuple):
         return " and ".join(self.faults)
 
 
-def _event_only_episode(name: str) -> Episode:
+def _episode_without_write_fault(name: str) -> Episode:
     return Episode(name, event=name)
 
 
 NAMED: Mapping[Episode, tuple[str, ...]] = {
-    _event_only_episode("kill-after-commit"): (),
+    _episode_without_write_fault("kill-after-commit"): (),
     Episode("stop", "hold", "stop"): ALL_SINKS,
     Episode("lose-response", "lose-response"): ("topic",),
-    _event_only_episode("kill-after-result"): ("topic", "receiver"),
+    _episode_without_write_fault("kill-after-result"): ("topic", "receiver"),
     Episode("refuse", "error"): ("topic",),
     Episode("store-down", "outage"): ("receiver", "relay", "sqlite"),
-    _event_only_episode("kill-after-fetch"): (),
-    _event_only_episode("abort-input"): (),
+    _episode_without_write_fault("kill-after-fetch"): (),
+    _episode_without_write_fault("abort-input"): (),
     Episode("kill-before-result", "hold", "kill"): ALL_SINKS,
     Episode("slow-result", "slow", "kill"): ALL_SINKS,
-    _event_only_episode("kill-before-commit"): (),
+    _episode_without_write_fault("kill-before-commit"): (),
     Episode("http-503", "error"): ("receiver",),
     Episode("store-cut", "lose-response"): ("receiver", "relay"),
-    _event_only_episode("lost-disk"): (),
-    _event_only_episode("power"): ("topic",),
-    _event_only_episode("second-instance"): (),
-    _event_only_episode("pause"): (),
-    _event_only_episode("refuse-commit"): (),
-    _event_only_episode("bad-record"): (),
-    _event_only_episode("rolling-restart"): (),
+    _episode_without_write_fault("lost-disk"): (),
+    _episode_without_write_fault("power"): ("topic",),
+    _episode_without_write_fault("second-instance"): (),
+    _episode_without_write_fault("pause"): (),
+    _episode_without_write_fault("refuse-commit"): (),
+    _episode_without_write_fault("bad-record"): (),
+    _episode_without_write_fault("rolling-restart"): (),
     Episode("kill-before-fetch", event="kill-before-fetch", position="start"): (),
 }
 """The episodes that consecutive seeds select, with the kinds of sink that each one needs.
@@ -137,10 +137,10 @@ The order is fixed, because users keep seeds in their scripts.
 STEADY_INPUT = Episode("steady-input", event="steady-input", is_generated=True)
 
 
-def generated_episode(fate: str, position: str, event: str) -> Episode:
+def build_write_fault_episode(fate: str, position: str, event: str) -> Episode:
     """Return the episode that combines a write fault, its position and a second event.
 
-    >>> generated_episode("error", "middle", "rebalance").name
+    >>> build_write_fault_episode("error", "middle", "rebalance").name
     'error-middle+rebalance'
     """
     name = f"{fate}-{position}+{event}".removesuffix("+")

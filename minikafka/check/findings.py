@@ -176,13 +176,13 @@ def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -
     return ", ".join(parts)
 
 
-def finding_text(finding: Finding, again: str) -> str:
+def finding_text(finding: Finding, replay_command: str) -> str:
     """Return the title and the story of a finding, followed by its `finding_advice`."""
-    advice = (f"{label}: {text}" for label, text in finding_advice(finding, again))
+    advice = (f"{label}: {text}" for label, text in finding_advice(finding, replay_command))
     return "\n".join([finding.title, *finding.story, *advice])
 
 
-def finding_advice(finding: Finding, again: str) -> Iterator[tuple[str, str]]:
+def finding_advice(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
     yield "Why", finding.cause
     for number, cure in enumerate(finding.cures):
@@ -190,4 +190,4 @@ def finding_advice(finding: Finding, again: str) -> Iterator[tuple[str, str]]:
     if finding.tried is not None:
         runs = format_count(finding.tried.runs, "run")
         yield "Tried", f"with {finding.tried.settings}, it did not happen in {runs}"
-    yield "Again", again
+    yield "Again", replay_command

@@ -9,7 +9,7 @@ from itertools import cycle, islice
 
 from msgspec import Struct
 
-from minikafka.check.check_impossible import CheckImpossible, refusing_invalid_input
+from minikafka.check.check_impossible import CheckImpossible, translate_input_errors
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
 from minikafka.harness.input_sources import (
     RECORDS,
@@ -69,7 +69,7 @@ def _id_pattern(topics: tuple[str, ...]) -> tuple[re.Pattern[str], dict[str, str
     return re.compile(pattern, re.ASCII | re.IGNORECASE), {word.lower(): word for word in words}
 
 
-@refusing_invalid_input()
+@translate_input_errors()
 def input_sources(options: CheckOptions) -> list[InputSource]:
     """Return the templates and files of `--input`.
 
@@ -99,7 +99,9 @@ def build_input(
     own = {source.topic for source in sources}
     others = [name for name in topics if name not in own] or list(topics)
     maker = RecordMaker(
-        topics, "{id}" if options.key is None else options.key, options.pairs("header")
+        topics,
+        "{id}" if options.key is None else options.key,
+        options.name_value_pairs("header"),
     )
     templates: list[tuple[str, str]] = []
     files: list[list[tuple[str, str | InputRecord]]] = []
@@ -114,10 +116,12 @@ def build_input(
     # The files advance together, as their topics did.
     by_progress = [(n / len(file), entry) for file in files for n, entry in enumerate(file)]
     records = [
-        maker.of_line(*entry) for _, entry in sorted(by_progress, key=lambda pair: pair[0])
+        maker.build_from_line(*entry)
+        for _, entry in sorted(by_progress, key=lambda pair: pair[0])
     ]
     count = options.records or RECORDS
     generated = [
-        maker.of_template(*entry) for entry in islice(cycle(templates), count + SPARE_RECORDS)
+        maker.build_from_template(*entry)
+        for entry in islice(cycle(templates), count + SPARE_RECORDS)
     ]
     return CheckInput(topics, records + generated[:count], generated[count:])

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from minikafka.check.check_impossible import CheckImpossible, refusing_invalid_input
+from minikafka.check.check_impossible import CheckImpossible, translate_input_errors
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
 from minikafka.cluster.cluster import AsyncCluster
@@ -31,33 +31,34 @@ _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
 
-async def encode_input(options: CheckOptions, plain: CheckInput) -> CheckInput:
+async def encode_input(options: CheckOptions, unencoded_input: CheckInput) -> CheckInput:
     """Return the input with the schemas of `--schema`, and with values that they encode.
 
     Raises:
         CheckImpossible: a schema is invalid, or a value does not fit it.
     """
     if not options.schema:
-        return plain
-    with refusing_invalid_input():
+        return unencoded_input
+    with translate_input_errors():
         schema_names = dict(
-            split_topic_prefix(text, plain.topics, "--schema") for text in options.schema
+            split_topic_prefix(text, unencoded_input.topics, "--schema")
+            for text in options.schema
         )
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}
-        for topic in plain.topics:
+        for topic in unencoded_input.topics:
             name = schema_names.get(topic, schema_names.get(None))
             if name is not None:
                 match = _MESSAGE.fullmatch(name.strip())
                 path = options.path(match[1] if match else name)
                 message = match[2] if match else None
-                with refusing_invalid_input():
+                with translate_input_errors():
                     encoders[topic] = await schemas.encoder(f"{topic}-value", path, message)
     return CheckInput(
-        plain.topics,
-        [_encode_record(record, encoders) for record in plain.records],
-        [_encode_record(record, encoders) for record in plain.spare],
+        unencoded_input.topics,
+        [_encode_record(record, encoders) for record in unencoded_input.records],
+        [_encode_record(record, encoders) for record in unencoded_input.spare],
         schemas.registered,
     )
 
@@ -106,7 +107,7 @@ async def register_schemas(
     registry: RegistryClient, schemas: Iterable[InputSchema]
 ) -> dict[int, int]:
     """Register the schemas of the input; return the new id for each of their ids."""
-    with refusing_invalid_input():
+    with translate_input_errors():
         return {
             schema.id: await registry.register(schema.subject, schema.body)
             for schema in schemas

@@ -30,7 +30,7 @@ REASONS: Mapping[str, str] = {
 """Why the values of some fields are not compared, by the name of the rule."""
 
 
-def omission_remarks(baseline: Baseline, results: Iterable[AppResult]) -> Iterator[str]:
+def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) -> Iterator[str]:
     """Yield a remark for each rule that leaves out fields of the results of a run without faults."""
     fields: dict[str, set[str]] = {rule: set() for rule in REASONS}
     for name, rule in [*baseline.ignored.items(), *baseline.sums_ignored.items()]:
@@ -39,25 +39,25 @@ def omission_remarks(baseline: Baseline, results: Iterable[AppResult]) -> Iterat
         compared = fields_of(result).keys() - baseline.ignored
         fields["time"] |= fields_with_times(result) & compared
         fields["header"] |= {line.partition("=")[0] for line in result.headers.splitlines()}
-        if rule := _rule_for_result(baseline, result):
+        if rule := _ignore_rule_for_result(baseline, result):
             fields[rule] |= compared
     for rule, names in fields.items():
         if names:
             yield f"the values of {format_fields(names)} are not compared: {REASONS[rule]} [{rule}]"
 
 
-def _rule_for_result(baseline: Baseline, result: AppResult) -> str:
+def _ignore_rule_for_result(baseline: Baseline, result: AppResult) -> str:
     """Return the rule that can leave out all values of a result, or ""."""
     records = baseline.record_ids_of(result)
     has_ids = baseline.compare == "ids"
     counts = [baseline.counts.get(name, {}).get(result.sink, (0, 0)) for name in records]
-    is_total = result in baseline.sums
+    looks_like_aggregate = result in baseline.sums
     applies = {
         "log": has_ids and baseline.has_only_log_sinks,
         "last-only": baseline.compare == "last",
         "batch": has_ids and len(records) > 1,
         "varying-count": any(least < most for least, most in counts),
-        "no-id": has_ids and not records and not is_total,
+        "no-id": has_ids and not records and not looks_like_aggregate,
         "dead-letter": bool(baseline.dead_letter_topics),
     }
     return next((rule for rule, is_true in applies.items() if is_true), "")

@@ -17,26 +17,34 @@ from msgspec.structs import replace
 from minikafka import system
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.baseline import Baseline
-from minikafka.check.baseline_reading import SHARED_STATE, derive_baseline, refuse_old_results
+from minikafka.check.baseline_reading import (
+    SHARED_STATE,
+    check_no_results_from_earlier_run,
+    derive_baseline,
+)
 from minikafka.check.check_impossible import CheckImpossible, SharedState, TopicsMissing
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
-from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.run_program import run_program
 from minikafka.check.episodes.schedule import schedule_runs
 from minikafka.check.episodes.search import EpisodeSearch
-from minikafka.check.episodes.stage import shared_run_portions
+from minikafka.check.episodes.stage import record_counts_per_episode
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import CheckInput, build_input, input_sources
 from minikafka.check.input_schemas import encode_input
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
     RECORDS_WITH_FURTHER,
-    can_share_runs,
+    can_combine_episodes_in_one_run,
+    drop_extra_records_from_run,
     extend_baseline,
-    without_further_records,
 )
-from minikafka.check.process.program_engines import ProgramEngine, gather_all, program_engine
+from minikafka.check.process.program_engines import (
+    ProgramEngine,
+    gather_all,
+    open_local_or_dask_engine,
+)
 from minikafka.check.process.program_input import (
     capture_feed_command_input,
     discover_input_topics,
@@ -64,10 +72,10 @@ _WRAPPERS = (
 class ProgramCheck:
     """The check of one program."""
 
-    def __init__(self, options: CheckOptions, progress: Progress, drive: Drive) -> None:
+    def __init__(self, options: CheckOptions, progress: Progress, run_coroutine: Drive) -> None:
         self._options = options
         self._progress = progress
-        self._drive = drive
+        self._drive = run_coroutine
         self._engine: ProgramEngine
         self._name = program_name(options.program)
         self._input = CheckInput()
@@ -91,7 +99,7 @@ class ProgramCheck:
         return verdict
 
     async def _run_on_engine(self) -> Verdict:
-        async with program_engine(self._options.scheduler) as self._engine:
+        async with open_local_or_dask_engine(self._options.scheduler) as self._engine:
             await self._run_all()
         return self._final_verdict()
 
@@ -102,7 +110,7 @@ class ProgramCheck:
             reasons = dict.fromkeys(outcome.report.not_covered for outcome in outcomes)
             why = "; ".join(filter(None, reasons)) or "raise --runs, or choose other faults"
             raise CheckImpossible(f"no fault took place: {why}")
-        self._refuse_unverifiable_losses(verdict)
+        self._raise_if_losses_are_unverifiable(verdict)
         return verdict
 
     async def _run_all(self) -> None:
@@ -114,22 +122,26 @@ class ProgramCheck:
         self._progress.advance("finding the input", 0)
         self._input = _with_timestamps(await self._find_input(), wall_ms())
         self._progress.advance("without faults", 0)
-        self._baseline = await self._find_baseline()
+        self._baseline = await self._measure_fault_free_baseline()
         if self._can_episodes_share_runs(self._baseline):
-            size = shared_run_portions(len(self._baseline.usage.located))
+            size = record_counts_per_episode(len(self._baseline.usage.located))
             self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
         if self._capacity > 1 and not self._is_single:
             self._jobs = self._parallel_jobs_for_load(
                 self._first.usage.load * SHARED_LOAD_RATIO
             )
-        choice = EpisodeChoice(options, self._input, self._baseline, is_single=self._is_single)
+        choice = FaultEpisodeSelector(
+            options, self._input, self._baseline, is_single=self._is_single
+        )
         if not (choice.named or choice.generated):
             why = "; ".join(f"{name}: {why}" for name, why in choice.left_out.items())
             raise CheckImpossible(
                 f"no chosen fault fits the program ({why}): choose other faults"
             )
         self._missed = dict(choice.left_out)
-        self._search = EpisodeSearch(options, choice, self._play_and_judge, self._progress)
+        self._search = EpisodeSearch(
+            options, choice, self._run_episodes_and_find_anomalies, self._progress
+        )
         await self._search.run(self._schedule(choice), self._jobs)
 
     def verdict_so_far(self) -> Verdict | None:
@@ -184,7 +196,7 @@ class ProgramCheck:
         )
         return await self._engine.call(run_program, self._options, check_input, plan)
 
-    async def _find_baseline(self) -> Baseline:
+    async def _measure_fault_free_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
         options = self._options
         topics = list(self._input.topics)
@@ -205,13 +217,13 @@ class ProgramCheck:
                 "into a field of --input that the results keep, and leave out --compare"
             )
         self._jobs = self._parallel_jobs_for_load(first.usage.load)
-        if self._can_episodes_share_runs(rough) and self._is_input_extensible:
+        if self._can_episodes_share_runs(rough) and self._can_generate_more_input:
             with suppress(CheckImpossible):  # the program may know only the usual records
-                return await self._find_extended_baseline(rough)
+                return await self._measure_baseline_with_extra_records(rough)
         return (await self._run_with_reordered_input(rough, self._input))[0]
 
     @cached_property
-    def _is_input_extensible(self) -> bool:
+    def _can_generate_more_input(self) -> bool:
         """True if the records come from templates, and the user has not chosen their number."""
         options = self._options
         has_templates = all(source.template is not None for source in input_sources(options))
@@ -221,15 +233,17 @@ class ProgramCheck:
         """Return True if several episodes may take place in one run."""
         options = self._options
         is_selected = (options.runs, options.seed, options.episode) != (None, None, None)
-        return not is_selected and can_share_runs(baseline, self._first)
+        return not is_selected and can_combine_episodes_in_one_run(baseline, self._first)
 
-    async def _find_extended_baseline(self, rough: Baseline) -> Baseline:
+    async def _measure_baseline_with_extra_records(
+        self, initial_baseline: Baseline
+    ) -> Baseline:
         """Return the baseline, and extend the input with the further records that it covers."""
         usual = self._input.records
         options = replace(self._options, records=RECORDS_WITH_FURTHER)
         plain = build_input(options, input_sources(options), self._input.topics)
         longer = _with_timestamps(await encode_input(options, plain), usual[0].timestamp_ms)
-        baseline, runs = await self._run_with_reordered_input(rough, longer)
+        baseline, runs = await self._run_with_reordered_input(initial_baseline, longer)
         if not self._can_episodes_share_runs(baseline):
             return baseline
         further = [record.name for record in longer.records[len(usual) :]]
@@ -240,22 +254,29 @@ class ProgramCheck:
         return baseline
 
     async def _run_with_reordered_input(
-        self, rough: Baseline, check_input: CheckInput
+        self, initial_baseline: Baseline, check_input: CheckInput
     ) -> tuple[Baseline, list[ObservedRun]]:
         """Return the baseline for the usual records, and the later runs without faults."""
         feeds: list[Literal["burst", "single"]] = ["burst"]
-        if self._jobs > 1 or (rough.compare != "ids" and rough.topics):
-            feeds.append("burst" if rough.compare == "ids" else "single")
+        if self._jobs > 1 or (initial_baseline.compare != "ids" and initial_baseline.topics):
+            feeds.append("burst" if initial_baseline.compare == "ids" else "single")
         further = len(check_input.records) - len(self._input.records)
-        plans = [RunPlan("", feed=feed, further=further, baseline=rough) for feed in feeds]
+        plans = [
+            RunPlan("", feed=feed, further=further, baseline=initial_baseline) for feed in feeds
+        ]
 
         def derive_baseline_from(runs: list[ObservedRun]) -> tuple[Baseline, list[ObservedRun]]:
             usual = (
-                [without_further_records(run, rough, self._first.inputs) for run in runs]
+                [
+                    drop_extra_records_from_run(run, initial_baseline, self._first.inputs)
+                    for run in runs
+                ]
                 if further
                 else runs
             )
-            return derive_baseline(self._options, rough.topics, [self._first, *usual]), runs
+            return derive_baseline(
+                self._options, initial_baseline.topics, [self._first, *usual]
+            ), runs
 
         if self._jobs > 1:
             try:
@@ -299,7 +320,7 @@ class ProgramCheck:
 
     # --- with faults ---------------------------------------------------------------------------
 
-    def _schedule(self, choice: EpisodeChoice) -> list[list[Episode]]:
+    def _schedule(self, choice: FaultEpisodeSelector) -> list[list[Episode]]:
         """Return the episodes of each run, and note those for which there are too few runs."""
         options = self._options
         if options.episode is not None:
@@ -323,7 +344,7 @@ class ProgramCheck:
         start_s = next((step.at_s for step in self._first.steps if step.kind == "stored"), 0.0)
         return schedule_runs(episodes, self._capacity, self._jobs, start_s)
 
-    async def _play_and_judge(
+    async def _run_episodes_and_find_anomalies(
         self, episodes: Sequence[Episode], wait_factor: float
     ) -> tuple[ObservedRun, list[Finding]]:
         baseline = self._baseline
@@ -332,14 +353,14 @@ class ProgramCheck:
             "",
             episodes,
             is_shared,
-            uses_all_input=not self._is_input_extensible,
+            uses_all_input=not self._can_generate_more_input,
             baseline=baseline,
             wait_factor=wait_factor,
         )
         run = await self._run(plan, self._input)
-        refuse_old_results(baseline, run, self._first)
+        check_no_results_from_earlier_run(baseline, run, self._first)
         if is_shared:
-            baseline = baseline.limited_to(run.inputs)
+            baseline = baseline.restrict_to_records(run.inputs)
         return run, run_findings(run, baseline, self._name, episodes[0].seed)
 
     def _suggest_late_option(self, findings: Iterable[Finding]) -> list[str]:
@@ -352,7 +373,7 @@ class ProgramCheck:
             "if the program takes up unfinished records after some time, add --late SECONDS"
         ]
 
-    def _refuse_unverifiable_losses(self, verdict: Verdict) -> None:
+    def _raise_if_losses_are_unverifiable(self, verdict: Verdict) -> None:
         """Refuse to call a result lost if the check cannot know that its request was accepted."""
         causes = [finding.cause for finding in verdict.findings]
         if AnomalyCause.NOT_SENT_AGAIN in causes and self._baseline.usage.serves_requests:

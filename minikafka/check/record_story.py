@@ -78,7 +78,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
         name: the name of the application.
     """
     record = anomaly.record
-    episode, end_s = run.episode_of(anomaly.name, record)
+    episode, end_s = run.find_episode_causing_anomaly(anomaly.name, record)
     # The faults of other episodes would distract from the one that caused the anomaly.
     own = [
         step
@@ -87,7 +87,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
         and (step.at_s >= episode.began_s or step.kind not in (*_OF_RUN, "refused"))
     ]
     run = replace(run, steps=own)
-    steps = _with_fault_steps(_Selection(run, anomaly).steps(), run)
+    steps = _add_fault_steps(_RecordStepSelector(run, anomaly).steps(), run)
     results = run.outputs.get(record, ())
     positions = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
     ending = _ENDINGS[anomaly.name]
@@ -95,7 +95,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
     return _format_story(steps, [last_line], anomaly, name)
 
 
-def _with_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
+def _add_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
     """Add the fault of the run to the steps of a record, even if it met another record."""
     faults = [step for step in run.steps if step.kind in _FAULTS]
     if run.usage.sees_calls:  # a simulated run has several faults
@@ -112,7 +112,7 @@ def _with_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep
     return sorted([*steps, *missing], key=lambda step: (step.at_s, order.get(step, -1)))
 
 
-def run_story(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> list[str]:
+def format_run_history(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> list[str]:
     """Return the story of a run in which no single record explains the results.
 
     Args:
@@ -172,7 +172,7 @@ def _describe_step(step: RunStep, anomaly: ApplicationAnomaly | None, name: str)
     ).rstrip()
 
 
-class _Selection:
+class _RecordStepSelector:
     """Selects the steps of a record, and what happened to the application between them."""
 
     def __init__(self, run: ApplicationRun, anomaly: ApplicationAnomaly) -> None:
@@ -240,19 +240,21 @@ class _Selection:
             if (
                 ended
                 and index >= min(last, self._commit_index())
-                and self._is_resume_step(steps[index])
+                and self._is_resume_from_offset_step(steps[index])
             ):
                 return max(self._first_fetch_index(index), last)
         return last
 
-    def _first_fetch_index(self, resumed: int) -> int:
+    def _first_fetch_index(self, resume_index: int) -> int:
         """Return the index of the first fetch after a step that found no committed offset."""
         steps = self._run.steps
-        position = steps[resumed].position
+        position = steps[resume_index].position
         if position is None or position.offset >= 0:
-            return resumed
-        later = range(resumed + 1, len(steps))
-        return next((n for n in later if self._is_resume_step(steps[n])), resumed)
+            return resume_index
+        later = range(resume_index + 1, len(steps))
+        return next(
+            (n for n in later if self._is_resume_from_offset_step(steps[n])), resume_index
+        )
 
     def _commit_index(self) -> int:
         """Return the index of the commit after which the record was not delivered again."""
@@ -260,7 +262,7 @@ class _Selection:
             (i for i in self._own if self._run.steps[i] is self._anomaly.commit), max(self._own)
         )
 
-    def _is_resume_step(self, step: RunStep) -> bool:
+    def _is_resume_from_offset_step(self, step: RunStep) -> bool:
         position = step.position
         return (
             step.kind in ("resumed", "sought", "began")
@@ -289,4 +291,8 @@ class _Selection:
             return self._has_ended
         if step.kind == "fault":
             return self._awaits_answer
-        return step.kind in ("failed", "event", "disrupted") or self._is_resume_step(step)
+        return step.kind in (
+            "failed",
+            "event",
+            "disrupted",
+        ) or self._is_resume_from_offset_step(step)

@@ -132,12 +132,12 @@ def are_all_totals_higher(
     return True
 
 
-def non_numeric_shape(result: AppResult, ignored: Collection[str]) -> object:
+def fingerprint_without_numbers(result: AppResult, ignored: Collection[str]) -> object:
     """Return a value that is the same for two results if they differ only in numbers."""
     return _split_numeric_fields(result, ignored)[0]
 
 
-def is_total(result: AppResult, ignored: Collection[str]) -> bool:
+def looks_like_aggregate(result: AppResult, ignored: Collection[str]) -> bool:
     """Return True if a result contains a number other than 0 and 1, which may count attempts."""
     return bool(set(_split_numeric_fields(result, ignored)[1]) - {0, 1})
 

@@ -71,7 +71,7 @@ class AppResult(Struct, frozen=True):
         return f"{self.key or ''}\n{self.value}\n{self.headers}"
 
     @property
-    def looks_rejected(self) -> bool:
+    def looks_like_dead_letter(self) -> bool:
         """True if its topic or a header suggests a record that was not processed.
 
         A name is only a hint. It can make the check refuse a program, but never excuses a loss.

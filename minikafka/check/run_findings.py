@@ -8,14 +8,18 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, AnomalyCause, cures_of
+from minikafka.check.anomaly_cause import (
+    ALWAYS_AVOIDABLE,
+    AnomalyCause,
+    suggest_fixes_for_cause,
+)
 from minikafka.check.application_anomalies import ApplicationAnomaly, find_anomalies
 from minikafka.check.application_run import ApplicationRun, Position, RunStep
 from minikafka.check.baseline import Baseline, subtract_results
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import find_record_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.record_story import record_story, run_story
+from minikafka.check.record_story import format_run_history, record_story
 from minikafka.check.result_fields import (
     KEY,
     are_all_totals_higher,
@@ -111,16 +115,20 @@ def run_findings(
     baseline: Baseline,
     name: str,
     seed: int,
-    assigned: ApplicationRun | None = None,
+    run_with_record_ids: ApplicationRun | None = None,
 ) -> list[Finding]:
     """Return the findings of a run, each cause once for each episode.
 
     Args:
         name: the name of the application, for the stories.
-        assigned: the result of `assign_results_to_records`, if the runner has added to it.
+        run_with_record_ids: the result of `assign_results_to_records`, if the runner has added to it.
     """
-    judge = _Judge(
-        run, assigned or assign_results_to_records(run, baseline), baseline, name, seed
+    judge = _BaselineComparer(
+        run,
+        run_with_record_ids or assign_results_to_records(run, baseline),
+        baseline,
+        name,
+        seed,
     )
     merged: dict[object, Finding] = {}
     for finding in (
@@ -133,7 +141,7 @@ def run_findings(
 
 
 @dataclass
-class _Judge:
+class _BaselineComparer:
     _run: ObservedRun
     _assigned: ApplicationRun
     _baseline: Baseline
@@ -162,14 +170,14 @@ class _Judge:
                 for result in self._run.results
                 if self._run.inputs.keys() & baseline.record_ids_of(result)
             ]
-            missing, extra = baseline.differences(judged, totals=True)
+            missing, extra = baseline.missing_and_extra_results(judged, totals=True)
             ignored = {name for result in missing for name in fields_of(result)}
             ignored -= {KEY, *baseline.totals}
             same = {fingerprint(result, ignored) for result in extra}
             missing = [result for result in missing if fingerprint(result, ignored) not in same]
         # Nothing tells the share of spare records in a total without an id.
         if not missing and baseline.record_ids_in(self._run.results) <= self._run.inputs.keys():
-            missing, extra = baseline.changed_sums(self._run.results)
+            missing, extra = baseline.find_mismatched_totals(self._run.results)
             ignored = set(baseline.sums_ignored)
         if missing:
             yield self._finding_for_changed_values(missing, extra, ignored)
@@ -207,12 +215,12 @@ class _Judge:
         """Yield the differences from the baseline, by record if one record explains them."""
         baseline = self._baseline
         run = self._run
-        missing, extra = baseline.differences(run.results)
+        missing, extra = baseline.missing_and_extra_results(run.results)
         known = {fingerprint(result, baseline.ignored) for result in baseline.results}
         copies = [result for result in extra if fingerprint(result, baseline.ignored) in known]
-        if baseline.has_only_log_sinks and not baseline.compares_state:
+        if baseline.has_only_log_sinks and not baseline.compares_aggregated_state:
             extra = copies
-        if baseline.compares_state or len(extra) > len(copies):
+        if baseline.compares_aggregated_state or len(extra) > len(copies):
             if not self._new_dead_letter_count():  # a dead letter explains totals that differ
                 yield from self._findings_for_differences(missing, extra)
             return
@@ -221,7 +229,7 @@ class _Judge:
         if len(missing) <= self._new_dead_letter_count() * results_per_record:
             missing = []
         refuted = () if missing else ("lost", "stuck")
-        candidates = filter(self._is_confirmed_by_steps, find_anomalies(self._assigned))
+        candidates = filter(self._do_run_steps_confirm_anomaly, find_anomalies(self._assigned))
         anomalies = [anomaly for anomaly in candidates if anomaly.name not in refuted]
         yield from map(self._finding_for_record, anomalies)
         explained = {anomaly.record for anomaly in anomalies}
@@ -252,19 +260,19 @@ class _Judge:
             return AnomalyCause.RESULT_VANISHED
         return AnomalyCause.NOT_SENT_AGAIN
 
-    def _is_confirmed_by_steps(self, anomaly: ApplicationAnomaly) -> bool:
+    def _do_run_steps_confirm_anomaly(self, anomaly: ApplicationAnomaly) -> bool:
         """Return True if the steps confirm that a result without an id belongs to this record.
 
         The last value of a counter appears after the last record, whichever record was lost.
         """
         steps = self._assigned.steps
-        received = self._record_steps(anomaly.record, "received")
+        received = self._steps_of_record(anomaly.record, "received")
         if anomaly.name == "duplicated":
             return len(received) > 1 or anomaly.cause is AnomalyCause.RETRY
         later = steps[steps.index(received[0]) :] if received else []
         return not received or any(step.kind in (*_FAULTS, "refused") for step in later)
 
-    def _record_steps(self, record: str, kind: str) -> list[RunStep]:
+    def _steps_of_record(self, record: str, kind: str) -> list[RunStep]:
         return [s for s in self._assigned.steps if s.kind == kind and record in s.records]
 
     def _findings_for_differences(
@@ -287,14 +295,14 @@ class _Judge:
         self._with_story.add((finding.episode, finding.identity))
         story = record_story(self._assigned, anomaly, self._name)
         finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
-        return replace(finding, fatal_s=self._decisive_step_time_s(anomaly))
+        return replace(finding, fatal_s=self._anomaly_time_s(anomaly))
 
-    def _decisive_step_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
+    def _anomaly_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
         """Return the time of the commit or response that gave up a record, or of its last copy."""
         kind, skip = _FATAL.get(anomaly.name, ("", 0))
-        _, end_s = self._assigned.episode_of(anomaly.name, anomaly.record)
+        _, end_s = self._assigned.find_episode_causing_anomaly(anomaly.name, anomaly.record)
         steps = [
-            step for step in self._record_steps(anomaly.record, kind) if step.at_s <= end_s
+            step for step in self._steps_of_record(anomaly.record, kind) if step.at_s <= end_s
         ]
         step = anomaly.commit or next(reversed(steps[skip:]), None)
         return None if step is None else round(step.at_s, 4)
@@ -304,9 +312,9 @@ class _Judge:
     ) -> Finding:
         """Return the finding for results whose values differ."""
         is_higher = (
-            are_all_totals_higher(missing, extra, ignored) or self._counters_end_higher()
+            are_all_totals_higher(missing, extra, ignored) or self._are_final_counts_too_high()
         )
-        is_higher &= self._has_repeats()
+        is_higher &= self._has_redelivery_or_resend()
         cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
         if self._baseline.usage.in_memory and not is_higher:
             cause = AnomalyCause.IN_MEMORY
@@ -317,7 +325,7 @@ class _Judge:
         ending += [f"in this run:    {format_result(result)}" for result in instead[:EXAMPLES]]
         if not extra:
             ending.append("in this run:    no such result")
-        story = run_story(self._last_episode_steps(), ending, self._name)
+        story = format_run_history(self._last_episode_steps(), ending, self._name)
         first = (examples or instead)[0]
         names = find_record_ids(self._baseline.topics, first.text)
         about = names[0] if names else first.key or format_result(first)
@@ -325,21 +333,23 @@ class _Judge:
             "different", about, cause, story, max(len(missing), len(extra))
         )
 
-    def _counters_end_higher(self) -> bool:
+    def _are_final_counts_too_high(self) -> bool:
         """Return True if the results update keys, and the final values are higher than expected."""
         baseline = self._baseline
         expected = last_result_per_key(baseline.results)
         if baseline.compare != "all" or 2 * len(expected) > len(baseline.results):
             return False
-        missing, extra = replace(baseline, compare="last").differences(self._run.results)
+        missing, extra = replace(baseline, compare="last").missing_and_extra_results(
+            self._run.results
+        )
         return bool(missing) and are_all_totals_higher(missing, extra, baseline.ignored)
 
     def _last_episode_steps(self) -> list[RunStep]:
         """Return the steps of the last episode."""
-        episode, _ = self._assigned.episode_of("different", "")
+        episode, _ = self._assigned.find_episode_causing_anomaly("different", "")
         return [step for step in self._assigned.steps if step.at_s >= episode.began_s]
 
-    def _has_repeats(self) -> bool:
+    def _has_redelivery_or_resend(self) -> bool:
         """Return True if the application received a record twice, or may have sent one twice."""
         steps = self._assigned.steps
         deliveries = [
@@ -354,7 +364,9 @@ class _Judge:
     ) -> Finding:
         """Return the finding for results that belong to no known input record."""
         first = results[0]
-        story = run_story(self._assigned.steps, [f"{format_result(first)} {verb}"], self._name)
+        story = format_run_history(
+            self._assigned.steps, [f"{format_result(first)} {verb}"], self._name
+        )
         return self._build_finding(
             anomaly, first.key or format_result(first), cause, story, len(results)
         )
@@ -363,37 +375,41 @@ class _Judge:
         self, anomaly: str, record: str, cause: AnomalyCause, story: list[str], count: int
     ) -> Finding:
         baseline = self._baseline
-        cures = cures_of(cause, baseline.usage.client, has_topics=bool(baseline.output_topics))
-        episode, end_s = self._assigned.episode_of(anomaly, record)
+        cures = suggest_fixes_for_cause(
+            cause, baseline.usage.client, has_topics=bool(baseline.output_topics)
+        )
+        episode, end_s = self._assigned.find_episode_causing_anomaly(anomaly, record)
         steps = (step for step in self._assigned.steps if episode.began_s <= step.at_s <= end_s)
         finding = Finding(anomaly, record, self._seed, story, cause, cures, count)
         return replace(
             finding,
             episode=episode.name,
             faults=episode.faults,
-            is_avoidable=not finding.is_repeat or self._is_avoidable(finding),
+            is_avoidable=not finding.is_repeat or self._is_duplicate_avoidable(finding),
             marks=_timeline_marks(list(steps), record) if story else [],
             output=episode.output,
         )
 
-    def _is_avoidable(self, repeat: Finding) -> bool:
+    def _is_duplicate_avoidable(self, repeat: Finding) -> bool:
         """Return True if no fault that took place excuses a repeat."""
-        episode, until_s = self._assigned.episode_of(repeat.anomaly, repeat.record)
+        episode, until_s = self._assigned.find_episode_causing_anomaly(
+            repeat.anomaly, repeat.record
+        )
         since_s = episode.began_s
         if repeat.anomaly == "duplicated" and (
-            sent := self._record_steps(repeat.record, "sent")
+            sent := self._steps_of_record(repeat.record, "sent")
         ):
             since_s = min(since_s, sent[0].at_s)
             if self._baseline.usage.sees_calls:  # a simulated run has several faults
                 since_s = sent[0].at_s
                 until_s = math.inf if len(sent) == 1 else sent[-1].at_s
-        elif stored := self._record_steps(repeat.record, "stored"):
+        elif stored := self._steps_of_record(repeat.record, "stored"):
             since_s = min(since_s, stored[0].at_s)
         if repeat.cause is AnomalyCause.RETRY:
             return False  # its producer is not idempotent
         is_of_record = repeat.anomaly == "duplicated" and repeat.record in self._run.inputs
         record = repeat.record if is_of_record else ""
-        is_excused = self._assigned.excuses_repeats(since_s, until_s, record)
+        is_excused = self._assigned.are_duplicates_unavoidable(since_s, until_s, record)
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
 
 

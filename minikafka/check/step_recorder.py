@@ -111,10 +111,10 @@ class StepRecorder:
         """Add a step that happens now."""
         self._add(RunStep(self.now(), kind, records, position, text, number))
 
-    def _add(self, step: RunStep, *, late: bool = False) -> None:
+    def _add(self, step: RunStep, *, is_after_exit: bool = False) -> None:
         """Add a step. A request of a process that has ended is inserted before that end."""
         if self._last_end is not None and (
-            late or (not self._is_running and step.kind in _OF_REQUESTS)
+            is_after_exit or (not self._is_running and step.kind in _OF_REQUESTS)
         ):
             step = step._replace(at_s=self.steps[self._last_end].at_s)
             self.steps.insert(self._last_end, step)
@@ -125,10 +125,10 @@ class StepRecorder:
             callback(step)
 
     @contextmanager
-    def trigger_at_step(
-        self, kind: StepKind, act: Callable[[], None], nth: int = 1
+    def call_after_nth_step(
+        self, kind: StepKind, callback: Callable[[], None], nth: int = 1
     ) -> Iterator[Callable[[], bool]]:
-        """Call `act` after the nth step of a kind. Yield a function that returns True from then on."""
+        """Call `callback` after the nth step of a kind. Yield a function that returns True from then on."""
         left = nth
 
         def on_step(step: RunStep) -> None:
@@ -136,7 +136,7 @@ class StepRecorder:
             if step.kind == kind and left > 0:
                 left -= 1
                 if not left:
-                    act()
+                    callback()
 
         self.on_step.append(on_step)
         try:
@@ -251,7 +251,7 @@ class StepRecorder:
             lent = {tuple(partition) for partition in self.lent()}
             for position in self.fetched_offsets(response):
                 if self.is_input(position.topic) and position[:2] not in lent:
-                    self._add_resume_step(position)
+                    self._record_resume_offset(position)
         elif api != ApiKey.END_TXN:
             accepted = self.accepted_offsets(request, response)
             positions = [position for position in accepted if self.is_input(position.topic)]
@@ -277,11 +277,13 @@ class StepRecorder:
                         partition.committed_offset,
                     )
 
-    def _add_resume_step(self, position: Position) -> None:
+    def _record_resume_offset(self, position: Position) -> None:
         if self._last_end is not None and position.offset > self.committed.get(
             position[:2], -1
         ):
-            self._add_late_commit(position)  # the process ended before the response
+            self._record_commit_after_process_exit(
+                position
+            )  # the process ended before the response
         text = self._reread_reason(*position[:2])
         self._resumed.add(position[:2])
         self.add("resumed", position=position, text=text)
@@ -296,18 +298,20 @@ class StepRecorder:
             self.usage.commits += 1
         for position in new:
             if not self._is_running:
-                self._add_late_commit(position)
+                self._record_commit_after_process_exit(position)
                 continue
             self.committed[position[:2]] = position.offset
             ending = self._commits_ending and not automatic
             self._add(RunStep(self.now(), "committed", (), position, "", 0, automatic, ending))
 
-    def _add_late_commit(self, position: Position) -> None:
+    def _record_commit_after_process_exit(self, position: Position) -> None:
         """Add a commit that took effect after the end of the process, just before that end."""
         automatic = not self._ended_committing
         self.committed[position[:2]] = position.offset
         ending = self._ended_ending and not automatic
-        self._add(RunStep(0, "committed", (), position, "", 0, automatic, ending), late=True)
+        self._add(
+            RunStep(0, "committed", (), position, "", 0, automatic, ending), is_after_exit=True
+        )
 
     def accepted_offsets(self, request: Any, response: Any) -> Iterator[Position]:
         """Yield the offsets of a request that the coordinator accepted."""

@@ -19,10 +19,10 @@ Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
 class Progress:
     """Receives progress updates from a check. This base class ignores them."""
 
-    def expect(self, total: int) -> None:
+    def set_episode_count(self, total: int) -> None:
         """Set the number of episodes."""
 
-    def advance(self, stage: str, ended: int) -> None:
+    def advance(self, stage: str, finished_count: int) -> None:
         """Note the present stage, and the runs or episodes that have ended since the last call."""
 
     def announce(self, finding: str) -> None:
@@ -128,13 +128,15 @@ class Verdict:
         missing = [f"{format_list(names)} ({why})" for why, names in reasons.items()]
         return f"{text}. Not covered: {'; '.join(missing)}" if missing else text
 
-    def again(self, finding: Finding) -> str:
+    def replay_command(self, finding: Finding) -> str:
         """Return the command that repeats the episode or the run of a finding."""
-        return self.options.again(finding.episode or finding.seed, is_shared=self.is_shared)
+        return self.options.replay_command(
+            finding.episode or finding.seed, is_shared=self.is_shared
+        )
 
     def story(self, finding: Finding) -> str:
         """Return the story of a finding, with its cures and the command that repeats its run."""
-        return finding_text(finding, self.again(finding))
+        return finding_text(finding, self.replay_command(finding))
 
     def text(self) -> str:
         """Return the verdict as the command prints it."""
@@ -189,7 +191,7 @@ class Verdict:
 
 def build_verdict(
     options: CheckOptions,
-    basis: str,
+    baseline_summary: str,
     runs: Sequence[JudgedRun],
     remarks: Sequence[str],
     not_covered: Mapping[str, str],
@@ -203,7 +205,7 @@ def build_verdict(
     accepted = [finding for finding in merged if finding.is_accepted(options.accepted_repeats)]
     return Verdict(
         options,
-        basis,
+        baseline_summary,
         len(runs),
         [finding for finding in merged if finding not in accepted],
         accepted,

@@ -188,7 +188,7 @@ def _render_finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[
         yield responsive_svg(caption, _WIDTH, partial(_draw_timeline, finding))
         yield element("p", "dim", caption)
     yield element("pre", "", "\n".join(finding.story))
-    for label, text in finding_advice(finding, verdict.again(finding)):
+    for label, text in finding_advice(finding, verdict.replay_command(finding)):
         yield element("p", "", element("b", "", f"{label}: "), text)
     if finding.output:
         yield element("h4", "", "The program's output at the fault")
@@ -204,12 +204,14 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
     )
     axis = time_axis(max(at_s for at_s, _, _ in marks) - first_s, width // 80)
 
-    def x_of(at_s: float) -> float:
-        return round(_LEFT + axis.share(at_s - first_s) * (width - _LEFT - _RIGHT), 1)
+    def time_to_x(at_s: float) -> float:
+        return round(
+            _LEFT + axis.fraction_along_axis(at_s - first_s) * (width - _LEFT - _RIGHT), 1
+        )
 
     shapes = []
     for tick in axis.ticks:
-        x = x_of(first_s + tick)
+        x = time_to_x(first_s + tick)
         text = f"{number_text(first_s + tick)} s"
         shapes.append(element("line", "grid", x1=x, x2=x, y1=_TOP, y2=bottom + 4))
         shapes.append(element("text", "tick", text, x=x, y=bottom + 16, text_anchor="middle"))
@@ -217,20 +219,24 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
     for number, (name, kinds) in enumerate(_LANES.items()):
         y = _TOP + number * _LANE + _LANE // 2
         own = [m for m in marks if m[1] in kinds and m[0] >= first_s]
-        strokes = "".join(f"M{x} {y - 6}v12" for x in dict.fromkeys(x_of(m[0]) for m in own))
+        strokes = "".join(
+            f"M{x} {y - 6}v12" for x in dict.fromkeys(time_to_x(m[0]) for m in own)
+        )
         shapes += [element("text", "", name, x=0, y=y + 4), element("path", "step", d=strokes)]
         for at_s, kind, is_own in own:
             hint = element("title", "", f"{at_s:.3f} s: {kind}")
             if is_own:
-                shapes.append(element("circle", "", hint, cx=x_of(at_s), cy=y, r=5))
+                shapes.append(element("circle", "", hint, cx=time_to_x(at_s), cy=y, r=5))
             fatal_y = y if at_s == finding.fatal_s else fatal_y
     if finding.fatal_s is not None:
         hint = element("title", "", finding.cause)
         shapes.append(
-            element("circle", "fatal", hint, cx=x_of(finding.fatal_s), cy=fatal_y or _TOP, r=10)
+            element(
+                "circle", "fatal", hint, cx=time_to_x(finding.fatal_s), cy=fatal_y or _TOP, r=10
+            )
         )
     lines = [
-        (x_of(at_s), _LINES[kind])
+        (time_to_x(at_s), _LINES[kind])
         for at_s, kind, _ in marks
         if kind in _LINES and at_s >= first_s
     ]

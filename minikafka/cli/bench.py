@@ -18,7 +18,12 @@ import msgspec
 
 from minikafka import __version__
 from minikafka.bench.experiment import Experiment, ExperimentFailed
-from minikafka.bench.figures import figure_columns, figure_of, figure_text, unmet_expectations
+from minikafka.bench.figures import (
+    format_metric,
+    metric_paths_by_column_title,
+    metric_value,
+    unmet_expectations,
+)
 from minikafka.bench.file.sweep import SweepRow, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
@@ -27,7 +32,7 @@ from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_not
 from minikafka.cli.parsing import check_output_path
 from minikafka.cli.running import interrupt_on_signals
 from minikafka.core.base.words import printable
-from minikafka.harness.passwords import masked_values, password_mask
+from minikafka.harness.passwords import mask_passwords_in_json, password_mask
 from minikafka.harness.user_files import read_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe
 
@@ -52,7 +57,7 @@ class BenchFiles:
     chart: str | None = None
 
 
-def run_file(
+def run_experiment_file(
     command: str,
     file: Path,
     changes: Mapping[str, Any],
@@ -74,7 +79,7 @@ def run_file(
         sweep = read_sweep(text, file, changes, is_virtual=is_virtual)
     experiments = [sweep_row.experiment for sweep_row in sweep]
     if scheduler is not None:
-        _refuse_shared_cluster(command, sweep)
+        _reject_parallel_runs_on_one_cluster(command, sweep)
     rows: dict[int, ExperimentRow] = {}
     failure = ""
     left_behind: list[str] = []
@@ -116,13 +121,13 @@ def _hide_passwords(
     """Add the values of `--set`, and mask each text that repeats the user's settings."""
     results.source = mask(results.source)
     results.failure = mask(results.failure)
-    results.left_behind = masked_values(results.left_behind, mask)
+    results.left_behind = mask_passwords_in_json(results.left_behind, mask)
     results.changes = [
         f"{key}={json.dumps(value, default=str)}"
-        for key, value in masked_values(dict(changes), mask).items()
+        for key, value in mask_passwords_in_json(dict(changes), mask).items()
     ]
     for row in results.rows:
-        row.settings, row.setting, row.notes = masked_values(
+        row.settings, row.setting, row.notes = mask_passwords_in_json(
             [row.settings, row.setting, row.notes], mask
         )
 
@@ -240,7 +245,7 @@ def _check_report_paths(files: BenchFiles) -> None:
         check_output_path(f"--{option}", getattr(files, option))
 
 
-def _refuse_shared_cluster(command: str, sweep: Sequence[SweepRow]) -> None:
+def _reject_parallel_runs_on_one_cluster(command: str, sweep: Sequence[SweepRow]) -> None:
     if any(row.experiment.cluster.bootstrap_servers for row in sweep):
         raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
 
@@ -256,15 +261,15 @@ def _assemble_results(
     columns: dict[str, str] = {}
     versions = {"python": platform.python_version(), "minikafka": __version__}
     for sweep_row in sweep:
-        columns |= figure_columns(sweep_row.experiment)
+        columns |= metric_paths_by_column_title(sweep_row.experiment)
         plans = (*sweep_row.experiment.producers, *sweep_row.experiment.consumers)
         versions |= {p.client: metadata.version(p.client) for p in plans if not p.command}
     for index, row in rows.items():
         row.settings = sweep[index].settings
         row.setting = _settings_by_short_name(sweep[index])
-        own = figure_columns(sweep[index].experiment)
+        own = metric_paths_by_column_title(sweep[index].experiment)
         row.figures = {
-            title: figure_text(path, figure_of(row, own[title]) if title in own else None)
+            title: format_metric(path, metric_value(row, own[title]) if title in own else None)
             for title, path in columns.items()
         }
         row.unmet = unmet_expectations(sweep[index].experiment, row)
@@ -294,7 +299,7 @@ def _print_results(results: ExperimentResults) -> None:
             cells = [
                 [*map(row.setting.__getitem__, varying)]
                 + [
-                    figure_text(f, getattr(row.groups.get(name), f, None))
+                    format_metric(f, getattr(row.groups.get(name), f, None))
                     for f in _GROUP_COLUMNS.values()
                 ]
                 for row in rows

@@ -11,13 +11,13 @@ import msgspec
 
 from minikafka import bench
 from minikafka.bench.clients.client_configs import CommitPolicy
-from minikafka.bench.figures import figure_columns, figure_text
-from minikafka.bench.file.sweep import parse_set_value, read_sweep
+from minikafka.bench.figures import format_metric, metric_paths_by_column_title
+from minikafka.bench.file.sweep import parse_override_value, read_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
-from minikafka.cli.bench import BenchFiles, report_results, run_file
+from minikafka.cli.bench import BenchFiles, report_results, run_experiment_file
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.parsing import parse_choice, parse_pairs
-from minikafka.harness.passwords import masked_values, password_mask
+from minikafka.harness.passwords import mask_passwords_in_json, password_mask
 
 _CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
 _FAULTS = ("kill", "power", "pause", "isolate", "cut-in", "cut-out", "alone", "cut")
@@ -78,23 +78,25 @@ _UNCLEAN_SETTING = {
 _OUTAGE_FAULTS = ("crash", "pause", "isolate", "partition")
 
 
-def built_in_files() -> dict[str, Path]:
+def built_in_experiment_files() -> dict[str, Path]:
     """Return the files of the built-in experiments, by their names."""
     folder = Path(bench.__file__).with_name("built_in")
     return {file.stem: file for file in sorted(folder.glob("*.toml"))}
 
 
-def title_of(file: Path) -> str:
+def read_experiment_title(file: Path) -> str:
     """Return the question of a built-in experiment."""
     return str(tomllib.loads(file.read_text("utf-8"))["title"])
 
 
 def parse_set_options(settings: Sequence[str]) -> dict[str, Any]:
     """Return the values of `--set`; raise ValueError."""
-    return {key: parse_set_value(text) for key, text in parse_pairs("--set", settings).items()}
+    return {
+        key: parse_override_value(text) for key, text in parse_pairs("--set", settings).items()
+    }
 
 
-def run_built_in(
+def run_built_in_experiment(
     seed: int,
     settings: Sequence[str],
     files: BenchFiles,
@@ -105,7 +107,7 @@ def run_built_in(
 ) -> int:
     """Run a built-in experiment with the values of its own flags; return the exit code."""
     command = f"minikafka bench {name}"
-    file = built_in_files()[name]
+    file = built_in_experiment_files()[name]
     with translate_errors(command):
         derived = _DERIVED[name](flags) if name in _DERIVED else {}
         plain = {
@@ -115,11 +117,11 @@ def run_built_in(
         }
         # Later changes win: `--config` replaces a sweep of the same config.
         changes = {"seed": seed, **plain, **derived, **parse_set_options(settings)}
-    results = run_file(command, file, changes, files, is_virtual=is_virtual)
+    results = run_experiment_file(command, file, changes, files, is_virtual=is_virtual)
     is_failover = name in ("failover", "unclean")
     for row in results.rows:
         if is_failover:
-            _judge_failover(row)
+            _add_failover_violations_and_columns(row)
         elif name == "commit-frequency":
             span = _records_between_commits(flags).get(row.setting["commit"], "-")
             row.figures[f"records between two commits at {flags['rate']}/s"] = str(span)
@@ -134,17 +136,23 @@ def run_built_in(
             command, results, files, content | _failover_json_header(results, file, changes)
         )
     content["client"] = _parse_flag_value("client", flags.get("client", "confluent-kafka"))
-    columns = figure_columns(read_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
+    columns = metric_paths_by_column_title(
+        read_sweep(file.read_text("utf-8"), file, changes)[0].experiment
+    )
     return report_results(command, results, files, content, bars=next(iter(columns.items())))
 
 
-def _parse_flag_value(flag: str, typed: Any, *, is_list: bool = False) -> Any:
+def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> Any:
     """Return the value of a flag in the file; for `A,B`, the list of the distinct values."""
     if is_list:
-        return list(dict.fromkeys(_parse_flag_value(flag, word) for word in typed.split(",")))
+        return list(
+            dict.fromkeys(_parse_flag_value(flag, word) for word in raw_value.split(","))
+        )
     if (choices := _CHOICES.get(flag)) is None:
-        return typed
-    return choices[parse_choice(f"--{flag.replace('_', '-')}", typed.strip(), list(choices))]
+        return raw_value
+    return choices[
+        parse_choice(f"--{flag.replace('_', '-')}", raw_value.strip(), list(choices))
+    ]
 
 
 def _failover_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
@@ -232,7 +240,7 @@ def _outage_faults(row: ExperimentRow) -> list[FaultSpan]:
     return [fault for fault in row.faults if fault.do in kinds]
 
 
-def _judge_failover(row: ExperimentRow) -> None:
+def _add_failover_violations_and_columns(row: ExperimentRow) -> None:
     """Add a violation if writes should have resumed and did not, and add the further columns."""
     must_resume = int(row.settings.get(_MIN_ISR, 1)) < 3 and _fault_name(row) != "alone"
     if must_resume and any(fault.resumed_s is None for fault in _outage_faults(row)):
@@ -265,7 +273,9 @@ def _failover_json_header(
         "lag_ms": lag_ms,
         "cluster_config": {
             name: value
-            for name, value in masked_values(first.cluster.config, password_mask(())).items()
+            for name, value in mask_passwords_in_json(
+                first.cluster.config, password_mask(())
+            ).items()
             if all(
                 other.cluster.config.get(name) == first.cluster.config[name] for other in others
             )
@@ -290,9 +300,9 @@ def _failover_columns(row: ExperimentRow) -> dict[str, str]:
     phases = {name: f"{v.p50:.0f}/{v.p99:.0f}" for name, v in row.latency_by_phase_ms.items()}
     return {
         **_UNCLEAN_SETTING,
-        "new leader after (s)": figure_text("", row.new_leader_s),
-        "new controller after (s)": figure_text("", row.new_controller_s),
-        "next write after (s)": figure_text("", row.next_write_s),
+        "new leader after (s)": format_metric("", row.new_leader_s),
+        "new controller after (s)": format_metric("", row.new_controller_s),
+        "next write after (s)": format_metric("", row.next_write_s),
         **{
             f"latency {phase} (ms, median/99 %)": phases.get(phase, "-")
             for phase in ("before", "during", "after")

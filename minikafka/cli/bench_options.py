@@ -89,10 +89,16 @@ Settings = Annotated[
 def _list_experiments_by_default(context: typer.Context) -> None:
     """Measure how faults affect clients under load."""
     if context.invoked_subcommand is None:
-        from minikafka.cli.bench_built_in import built_in_files, title_of
+        from minikafka.cli.bench_built_in import (
+            built_in_experiment_files,
+            read_experiment_title,
+        )
         from minikafka.cli.output import show_lines
 
-        show_lines(f"{name:17} {title_of(file)}" for name, file in built_in_files().items())
+        show_lines(
+            f"{name:17} {read_experiment_title(file)}"
+            for name, file in built_in_experiment_files().items()
+        )
         show_lines(
             [
                 "",
@@ -126,7 +132,7 @@ def bench_run(
     """
     from pathlib import Path
 
-    from minikafka.cli.bench import BenchFiles, report_results, run_file
+    from minikafka.cli.bench import BenchFiles, report_results, run_experiment_file
     from minikafka.cli.bench_built_in import parse_set_options
     from minikafka.cli.engines import resolve_dask_scheduler
     from minikafka.cli.failures import translate_errors
@@ -136,7 +142,7 @@ def bench_run(
     with translate_errors(command):
         changes = parse_set_options(settings or ())
     address = resolve_dask_scheduler(command, engine, scheduler)
-    results = run_file(
+    results = run_experiment_file(
         command, Path(file), changes, files, is_virtual=virtual, scheduler=address
     )
     return report_results(command, results, files)
@@ -147,12 +153,12 @@ def bench_show(
     name: Annotated[str, typer.Argument(metavar="NAME", help="Name of a built-in experiment.")],
 ) -> int:
     """Print a built-in experiment, as a starting point for your own."""
-    from minikafka.cli.bench_built_in import built_in_files
+    from minikafka.cli.bench_built_in import built_in_experiment_files
     from minikafka.cli.failures import translate_errors
     from minikafka.cli.output import show_text
     from minikafka.cli.parsing import parse_choice
 
-    files = built_in_files()
+    files = built_in_experiment_files()
     with translate_errors("minikafka bench show"):
         show_text(files[parse_choice("NAME", name, list(files))].read_text("utf-8").rstrip())
     return 0
@@ -168,10 +174,10 @@ def _built_in_experiment_runner(
 ) -> Callable[[str, dict[str, Any]], int]:
     """Return a function that runs the built-in experiment of a name with its own flags."""
     from minikafka.cli.bench import BenchFiles
-    from minikafka.cli.bench_built_in import run_built_in
+    from minikafka.cli.bench_built_in import run_built_in_experiment
 
     files = BenchFiles(json_file, report, chart)
-    return partial(run_built_in, seed, settings or (), files, is_virtual=virtual)
+    return partial(run_built_in_experiment, seed, settings or (), files, is_virtual=virtual)
 
 
 @bench_app.command("failover")
@@ -194,7 +200,7 @@ def bench_failover(
         str,
         typer.Option(
             metavar="leader,controller,both",
-            help="Inject the fault into the partition leader, the controller, or both.",
+            help="Which broker fails: the partition leader, the controller, or one with both roles.",
         ),
     ] = "leader",
     client: Annotated[

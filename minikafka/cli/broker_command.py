@@ -74,7 +74,7 @@ def broker(arguments: BrokerArguments) -> int:
         servers = _bootstrap_servers(options)
     except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
-    return run_until_signal(_serve(options, servers), hurry=True)
+    return run_until_signal(_serve(options, servers), exit_on_second_signal=True)
 
 
 def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:

@@ -47,7 +47,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
 
 def broker_properties(
     path: str | None,
-    typed: Mapping[str, str],
+    command_line_configs: Mapping[str, str],
     *,
     has_address: bool,
     has_security: bool,
@@ -73,10 +73,14 @@ def broker_properties(
     if has_address:
         needed = ("listeners", "listener.security.", "controller.listener.", "config.providers")
         both = {
-            name: text for name, text in (config | {**typed}).items() if name.startswith(needed)
+            name: text
+            for name, text in (config | {**command_line_configs}).items()
+            if name.startswith(needed)
         }
         resolved = (
-            {} if has_security or "listeners" in typed else resolve_config_providers(both)
+            {}
+            if has_security or "listeners" in command_line_configs
+            else resolve_config_providers(both)
         )
         keeps = has_secured_listener(resolved)
         dropped = LISTENER_CONFIGS[:2] if keeps else LISTENER_CONFIGS
@@ -87,7 +91,7 @@ def broker_properties(
                 for listener in resolved["listeners"].split(",")
             )
             config["listeners"] = ",".join(f"{name}://:0" for name in names if name)
-    return config | {**typed}
+    return config | {**command_line_configs}
 
 
 def read_container_settings(command: str) -> ImageSettings:
@@ -144,14 +148,14 @@ def _escape_for_properties(character: str) -> str:
 
 
 def warn_about_unused_settings(
-    command: str, config: Mapping[str, str], more: Iterable[str] = ()
+    command: str, config: Mapping[str, str], extra_unused_names: Iterable[str] = ()
 ) -> None:
     """Write one line that lists the settings without effect, if there are any.
 
     Args:
-        more: settings that have no effect for this command.
+        extra_unused_names: settings that have no effect for this command.
     """
-    names = [*more, *unused_configs(config)]
+    names = [*extra_unused_names, *unused_configs(config)]
     names += [text for text in unknown_configs(config) if text.partition(" ")[0] not in names]
     if names:
         listed = ", ".join(dict.fromkeys(names))

@@ -34,20 +34,20 @@ LOG_INTERVAL_S = 2.0
 
 
 def check_command(
-    name: str | None, extra: Sequence[str], given: Mapping[str, Any], *, as_json: bool
+    name: str | None, extra: Sequence[str], option_values: Mapping[str, Any], *, as_json: bool
 ) -> int:
     """Print the verdict. Return 1 if it has a finding, and 128 plus the signal if interrupted.
 
     Args:
         extra: further arguments before `--`, which are a mistake.
-        given: the options, by their names in `CheckOptions`.
+        option_values: the options, by their names in `CheckOptions`.
     """
     if extra:
         program = " ".join([name or "", *extra])
         raise UsageFailed(COMMAND, f"put -- before a program: {COMMAND} -- {program}")
     signals: list[int] = []
     try:
-        options = read_options(name, given)
+        options = read_options(name, option_values)
         _warn_about_replaced_options(options)
         resolve_dask_scheduler(COMMAND, options.engine, options.scheduler)
         with (
@@ -71,7 +71,7 @@ def check_command(
 
 def _warn_about_replaced_options(options: CheckOptions) -> None:
     """Name the variables, headers and configs of a named check that an option has replaced."""
-    stored = read_options(options.name, {}, whole=False)
+    stored = read_options(options.name, {}, require_complete=False)
     for option in PAIR_OPTIONS:
         before, after = (
             {pair.partition("=")[0] for pair in getattr(source, option)}
@@ -94,11 +94,11 @@ def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
         discard_buffered_stdout()
 
 
-def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> Any:
+def _run_interruptibly(received_signals: list[int], work: Coroutine[Any, Any, Any]) -> Any:
     """Return the result of a coroutine. A signal cancels it, so that it ends its processes.
 
     Args:
-        received: the list of `interrupt_on_signals`.
+        received_signals: the list of `interrupt_on_signals`.
     """
     results = []
     numbers = interrupting_signals()
@@ -109,11 +109,11 @@ def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> A
         task = asyncio.current_task()
         assert task is not None
 
-        def cancel(number: int) -> None:
+        def cancel(signal_number: int) -> None:
             # A closed terminal sends SIGHUP twice. Only Ctrl-C may cut `--after` short.
-            if not received or number == signal.SIGINT:
+            if not received_signals or signal_number == signal.SIGINT:
                 task.cancel()
-            received.append(number)
+            received_signals.append(signal_number)
 
         install_signal_handlers(asyncio.get_running_loop(), cancel, numbers)
         results.append(await work)
@@ -122,7 +122,7 @@ def _run_interruptibly(received: list[int], work: Coroutine[Any, Any, Any]) -> A
     run_until_signal(run())
     for number, handler in handlers.items():  # a loop that closes restores the default handlers
         signal.signal(number, handler)
-    if received or not results:
+    if received_signals or not results:
         raise KeyboardInterrupt
     return results[0]
 
@@ -136,13 +136,13 @@ class _LogProgress(Progress):
         self._done = 0
         self._shown_s = time.monotonic()  # noqa: TID251 - the user's waiting time
 
-    def expect(self, total: int) -> None:
+    def set_episode_count(self, total: int) -> None:
         if total != self._total:
             self._total = total
             self._unit = "episodes"
 
-    def advance(self, stage: str, ended: int) -> None:
-        self._done += ended
+    def advance(self, stage: str, finished_count: int) -> None:
+        self._done += finished_count
         now_s = time.monotonic()  # noqa: TID251
         if now_s - self._shown_s >= LOG_INTERVAL_S:
             self._shown_s = now_s
@@ -162,8 +162,8 @@ class _BarProgress(_LogProgress):
         super().__init__(runs)
         self._update = update
 
-    def advance(self, stage: str, ended: int) -> None:
-        self._update(total=self._total, advance=ended, description=stage or None)
+    def advance(self, stage: str, finished_count: int) -> None:
+        self._update(total=self._total, advance=finished_count, description=stage or None)
 
 
 @contextmanager

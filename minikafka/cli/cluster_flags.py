@@ -197,7 +197,7 @@ _BROKER = {
 
 
 def _make_options_function(
-    kind: type[S], sections: Mapping[str, Mapping[str, _Help]]
+    options_class: type[S], sections: Mapping[str, Mapping[str, _Help]]
 ) -> Callable[..., S]:
     """Return a function for `with_options_of`, with an option for each field that has a help."""
 
@@ -206,16 +206,18 @@ def _make_options_function(
         lists = {
             name: tuple(value) for name, value in values.items() if isinstance(value, list)
         }
-        return kind(**values | lists)
+        return options_class(**values | lists)
 
-    fields = {field.name: field for field in structs.fields(kind)}
+    fields = {field.name: field for field in structs.fields(options_class)}
     parameters = []
     titles = {name: title for title, section in sections.items() for name in section}
     for name, title in titles.items():
         text, metavar, least, most = sections[title][name]
         # `broker` had only `--set` at first, so its help keeps that spelling in front.
         flags = (
-            flags_for_field(name)[::-1] if kind is BrokerArguments else flags_for_field(name)
+            flags_for_field(name)[::-1]
+            if options_class is BrokerArguments
+            else flags_for_field(name)
         )
         option = typer.Option(
             *flags, metavar=metavar, help=text, min=least, max=most, rich_help_panel=title

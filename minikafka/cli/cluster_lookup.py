@@ -108,7 +108,9 @@ def find_api(
         if servers:
             detached = _find_detached_cluster(servers)
             if detached is None:
-                _check_default_api(command, ClusterAddresses(servers, security), timeout_s)
+                _check_default_api_matches_brokers(
+                    command, ClusterAddresses(servers, security), timeout_s
+                )
         else:
             detached = _wait_for_project_cluster(
                 command, timeout_s if start_s is None else start_s
@@ -122,7 +124,9 @@ def find_api(
     return ApiClient(command, detached.http_url, timeout_s, detached.token)
 
 
-def _check_default_api(command: str, named: ClusterAddresses, timeout_s: float) -> None:
+def _check_default_api_matches_brokers(
+    command: str, named: ClusterAddresses, timeout_s: float
+) -> None:
     """Raise `ClusterUnreachable` unless the API at the default address has the named brokers."""
     from minikafka.cli.bootstrap import cluster_id_at
 

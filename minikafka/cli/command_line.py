@@ -16,7 +16,7 @@ from minikafka.cli.bench_options import bench_app
 from minikafka.cli.check_flags import Engine, Scheduler, check
 from minikafka.cli.cluster_flags import broker_options, cluster_options, up_options
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.fault_commands import HTTP_SECONDS, fault_command
+from minikafka.cli.fault_commands import HTTP_SECONDS, build_fault_command
 from minikafka.cli.groups_options import groups_app
 from minikafka.cli.help_layout import use_help_layout
 from minikafka.cli.start import start_cluster
@@ -24,7 +24,7 @@ from minikafka.cli.topics_options import (
     Internal,
     TimeoutSeconds,
     TopicName,
-    target_options,
+    connection_options,
     topics_app,
 )
 from minikafka.cli.typer_commands import (
@@ -369,10 +369,10 @@ _HTTP_OPTIONS = (
     ),
 )
 for _verb, _fault in _FAULT_COMMANDS.items():
-    app.command(_verb)(fault_command(_fault, _HTTP_OPTIONS))
+    app.command(_verb)(build_fault_command(_fault, _HTTP_OPTIONS))
 for _wait in WAIT_CALLS:
-    wait_app.command(command_name(_wait.name))(fault_command(_wait, _HTTP_OPTIONS))
-    wait_app.command(_wait.name, hidden=True)(fault_command(_wait, _HTTP_OPTIONS))
+    wait_app.command(command_name(_wait.name))(build_fault_command(_wait, _HTTP_OPTIONS))
+    wait_app.command(_wait.name, hidden=True)(build_fault_command(_wait, _HTTP_OPTIONS))
 
 
 @faults_app.callback()
@@ -468,7 +468,7 @@ def faults_add(
 
 
 @app.command()
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def produce(
     target: Any,
     topic: TopicName,
@@ -550,7 +550,7 @@ def recover(
 
 
 @app.command()
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def consume(
     target: Any,
     topic: TopicName,

@@ -15,12 +15,12 @@ import msgspec
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import on_terminal
 from minikafka.cli.parsing import parse_choice
-from minikafka.cli.target import ClusterClients, Target
+from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.consumer import RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.words import printable
-from minikafka.http.media import bytes_in_json
+from minikafka.http.media import encode_bytes_for_json
 
 if TYPE_CHECKING:
     from minikafka.cli.record_codecs import DecodedPart
@@ -48,7 +48,7 @@ def _format_json_record(
         "headers": [list(header) for header in record.headers],
     }
     if not decoded:
-        return json.dumps(shown, ensure_ascii=False, default=bytes_in_json).encode()
+        return json.dumps(shown, ensure_ascii=False, default=encode_bytes_for_json).encode()
     plain = json.loads(_format_json_record(record))
     for part, (schema, text) in decoded.items():
         # Raw keeps the digits of a decimal.
@@ -66,7 +66,7 @@ FORMATS: Mapping[str, Callable[[Record], bytes]] = {
 
 
 def consume(
-    target: Target,
+    target: ConnectionOptions,
     topic: str,
     *,
     from_beginning: bool,

@@ -36,7 +36,7 @@ _SHARED_OPTIONS = (
 _HEALTH_S = 4.0
 
 
-def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
+def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
     """Run what the variables of a container describe: a whole cluster, or one node.
 
     Args:
@@ -64,7 +64,9 @@ def container_up(options: UpOptions, up: Callable[[UpOptions], int]) -> int:
         and name not in _SHARED_OPTIONS
         and not name.startswith("http_")
     ]
-    if data is None or _is_whole_cluster(image, Path(data), is_needed=bool(only_up)):
+    if data is None or _should_container_run_whole_cluster(
+        image, Path(data), is_needed=bool(only_up)
+    ):
         every = None if listens else "0.0.0.0"
         return up(replace(options, host=options.host or every, data=data))
     from minikafka.cli.broker_command import broker
@@ -101,7 +103,9 @@ def _is_single_combined_node(image: ImageSettings) -> bool:
     return len(image.voters) < 2 and not has_one_role
 
 
-def _is_whole_cluster(image: ImageSettings, data: Path, *, is_needed: bool) -> bool:
+def _should_container_run_whole_cluster(
+    image: ImageSettings, data: Path, *, is_needed: bool
+) -> bool:
     """Return True if a container with files runs `up --data`, which no other container can join.
 
     Args:

@@ -35,7 +35,7 @@ _PROGRAM = (
 )
 
 
-def up_detached(options: UpOptions) -> int:
+def start_background_cluster(options: UpOptions) -> int:
     """Start the cluster of the current directory unless it runs, and print its addresses."""
     if options.in_container:
         raise UsageFailed(COMMAND, "a container exits with its command: leave out --detach")

@@ -34,14 +34,16 @@ _Power = Annotated[
 ]
 
 
-def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:
+def build_fault_command(
+    fault_class: type[Fault], common: Sequence[Parameter]
+) -> Callable[..., int]:
     """Return the function of a fault's command.
 
     Args:
         common: the options `http` and `timeout`. A wait has a `timeout` of its own.
     """
-    verb = command_name(kind.name)
-    is_wait = issubclass(kind, WaitCall)
+    verb = command_name(fault_class.name)
+    is_wait = issubclass(fault_class, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
     def run_fault_command(*, http: str | None, power: bool = False, **given: Any) -> int:
@@ -55,32 +57,39 @@ def fault_command(kind: type[Fault], common: Sequence[Parameter]) -> Callable[..
                 given["timeout"] = round(timeout - waited_s, 3)
             timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
         try:
-            values = _parse_fault_fields(kind, {**given, "mode": "power"} if power else given)
+            values = _parse_fault_fields(
+                fault_class, {**given, "mode": "power"} if power else given
+            )
         except ValueError as error:
             raise UsageFailed(f"minikafka {words}", str(error)) from error
-        if not issubclass(kind, BrokerFault):
-            body = values if kind.arguments() else None
-            return cause_fault(words, http, timeout, f"{kind.path}/{verb}", body)
-        path = f"{kind.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
+        if not issubclass(fault_class, BrokerFault):
+            body = values if fault_class.arguments() else None
+            return cause_fault(words, http, timeout, f"{fault_class.path}/{verb}", body)
+        path = (
+            f"{fault_class.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
+        )
         return cause_fault(verb, http, timeout, path, None)
 
-    own = [_parameter_for_field(kind, field, text) for field, text in kind.arguments()]
-    if kind is Crash:
+    own = [
+        _parameter_for_field(fault_class, field, text)
+        for field, text in fault_class.arguments()
+    ]
+    if fault_class is Crash:
         own.append(Parameter("power", Parameter.KEYWORD_ONLY, default=False, annotation=_Power))
     run_fault_command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
     run_fault_command.__annotations__ = {
         parameter.name: parameter.annotation for parameter in (*own, *common)
     }
-    run_fault_command.__doc__ = kind.summary()
+    run_fault_command.__doc__ = fault_class.summary()
     return run_fault_command
 
 
-def _parameter_for_field(kind: type[Fault], field: FieldInfo, text: str) -> Parameter:
+def _parameter_for_field(fault_class: type[Fault], field: FieldInfo, text: str) -> Parameter:
     """Return the argument or option for a field. The HTTP API checks the values."""
     if field.type == tuple[Endpoint, ...]:
         text = f"{text} Separate them with commas."
     if field.required:
-        is_broker = field.name == "broker" and issubclass(kind, BrokerFault)
+        is_broker = field.name == "broker" and issubclass(fault_class, BrokerFault)
         argument = typer.Argument(
             metavar=field.name.upper(), help=text, min=0 if is_broker else None
         )
@@ -108,11 +117,13 @@ def _parameter_for_field(kind: type[Fault], field: FieldInfo, text: str) -> Para
     )
 
 
-def _parse_fault_fields(kind: type[Fault], given: Mapping[str, Any]) -> dict[str, Any]:
+def _parse_fault_fields(
+    fault_class: type[Fault], option_values: Mapping[str, Any]
+) -> dict[str, Any]:
     """Return the fields that differ from their defaults, with lists for `1,2,shop`."""
     values = {}
-    for field, _ in kind.arguments():
-        value = given[field.name]
+    for field, _ in fault_class.arguments():
+        value = option_values[field.name]
         if field.type == tuple[Endpoint, ...]:
             parts = filter(None, map(str.strip, value.split(",")))
             value = [int(part) if part.isdecimal() else part for part in parts]

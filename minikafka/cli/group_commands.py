@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import on_terminal, show_columns, show_lines, show_note
-from minikafka.cli.target import ClusterClients, Target
+from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
 from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
@@ -75,7 +75,7 @@ async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) 
     return group
 
 
-def list_groups(target: Target) -> int:
+def list_groups(target: ConnectionOptions) -> int:
     """Show the groups, sorted by name; in a pipe only the names, one per line."""
 
     async def show(clients: ClusterClients) -> None:
@@ -125,7 +125,7 @@ def _number_or_dash(value: int | None) -> str:
     return "-" if value is None else str(value)
 
 
-def describe_group(target: Target, name: str) -> int:
+def describe_group(target: ConnectionOptions, name: str) -> int:
     """Show the state of a group, its offsets and lag, and its members."""
     command = "minikafka groups describe"
 
@@ -169,7 +169,7 @@ def describe_group(target: Target, name: str) -> int:
     return target.run(command, fetch_and_print)
 
 
-def delete_group(target: Target, name: str) -> int:
+def delete_group(target: ConnectionOptions, name: str) -> int:
     """Delete a group without members."""
     return target.run(
         "minikafka groups delete", lambda clients: clients.admin.delete_group(name)
@@ -177,7 +177,7 @@ def delete_group(target: Target, name: str) -> int:
 
 
 def reset_group(
-    target: Target, name: str, to: str, topics: Sequence[str], *, dry_run: bool
+    target: ConnectionOptions, name: str, to: str, topics: Sequence[str], *, dry_run: bool
 ) -> int:
     """Commit new offsets for a group without members, and show them beside the previous ones."""
     command = "minikafka groups reset"

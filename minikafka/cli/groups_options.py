@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 import typer
 
-from minikafka.cli.topics_options import target_options
+from minikafka.cli.topics_options import connection_options
 from minikafka.cli.typer_commands import with_options_of
 
 groups_app = typer.Typer(help="List, describe, reset and delete consumer groups.")
@@ -15,7 +15,7 @@ GroupName = Annotated[str, typer.Argument(metavar="GROUP", help="The group id.")
 
 
 @groups_app.command("list")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def groups_list(target: Any) -> int:
     """List the groups, one per line."""
     from minikafka.cli import group_commands
@@ -24,7 +24,7 @@ def groups_list(target: Any) -> int:
 
 
 @groups_app.command("describe")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def groups_describe(target: Any, group: GroupName) -> int:
     """Show a group's members, committed offsets and lag."""
     from minikafka.cli import group_commands
@@ -33,7 +33,7 @@ def groups_describe(target: Any, group: GroupName) -> int:
 
 
 @groups_app.command("reset")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def groups_reset(
     target: Any,
     group: GroupName,
@@ -63,7 +63,7 @@ def groups_reset(
 
 
 @groups_app.command("delete")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def groups_delete(target: Any, group: GroupName) -> int:
     """Delete a group and its offsets. Stop its consumers first."""
     from minikafka.cli import group_commands

@@ -296,30 +296,42 @@ class _Bitnami:
             configs |= {f"ssl.{part}.password": password for part in parts}
         return configs
 
-    def _sasl_configs(self, listeners: list[str], given: Mapping[str, str]) -> dict[str, str]:
+    def _sasl_configs(
+        self, listeners: list[str], explicit_configs: Mapping[str, str]
+    ) -> dict[str, str]:
         if not listeners:
             return {}
-        enabled = given.get("sasl.enabled.mechanisms") or "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"
+        enabled = (
+            explicit_configs.get("sasl.enabled.mechanisms")
+            or "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"
+        )
         configs = {"sasl.enabled.mechanisms": enabled}
         is_named = any(name.startswith("KAFKA_CLIENT_USERS") for name in self._variables.values)
         users = self._client_users()
         jaas_file = self._find_config_file("kafka_jaas.conf")
         has_own = jaas_file.exists() or self._variables.names_jaas_file
-        has_own = has_own or any(name.endswith(".jaas.config") for name in given)
+        has_own = has_own or any(name.endswith(".jaas.config") for name in explicit_configs)
         if "SCRAM" in enabled and (is_named or not has_own):
             self.scram_users = users
         # The image leaves the listeners to a JAAS file if no config maps them to their protocols.
-        for listener in listeners if "listener.security.protocol.map" in given else ():
+        for listener in (
+            listeners if "listener.security.protocol.map" in explicit_configs else ()
+        ):
             prefix = f"listener.name.{listener.lower()}"
             mechanisms = enabled
             login = None
             known = users
-            if listener == given.get("inter.broker.listener.name", "INTERNAL").upper():
+            if (
+                listener
+                == explicit_configs.get("inter.broker.listener.name", "INTERNAL").upper()
+            ):
                 login = self._credentials_for_role("INTER_BROKER", "user")
-            elif listener in given.get("controller.listener.names", "CONTROLLER").split(","):
+            elif listener in explicit_configs.get(
+                "controller.listener.names", "CONTROLLER"
+            ).split(","):
                 login = self._credentials_for_role("CONTROLLER", "controller_user")
                 known = {}
-                mechanisms = given.get("sasl.mechanism.controller.protocol", "PLAIN")
+                mechanisms = explicit_configs.get("sasl.mechanism.controller.protocol", "PLAIN")
                 configs[f"{prefix}.sasl.enabled.mechanisms"] = mechanisms
             for mechanism in re.findall(r"PLAIN|SCRAM-SHA-\d+", mechanisms):
                 configs[f"{prefix}.{mechanism.lower()}.sasl.jaas.config"] = _build_jaas_config(

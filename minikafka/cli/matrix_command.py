@@ -76,10 +76,10 @@ def matrix(
 def _select_cells(
     rows: Sequence[str], faults: Sequence[str], *, everything: bool
 ) -> list[Cell]:
-    from minikafka.bench.matrix.all_tables import chosen_cells
+    from minikafka.bench.matrix.all_tables import select_matrix_cells
 
     with translate_errors(COMMAND):
-        cells = chosen_cells(rows, [name.strip().lower() for name in faults])
+        cells = select_matrix_cells(rows, [name.strip().lower() for name in faults])
     if everything or rows or faults:
         return cells
     return [cell for cell in cells if cell.main]
@@ -94,14 +94,14 @@ def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
 
     results = [CellResult(cell) for cell in cells]
     with suppress_interrupt():
-        _add_runs(results, range(seeds))
+        _run_seeds_and_add_results(results, range(seeds))
         if seeds > 1:
-            late = [result for result in results if result.missing_letters]
-            _add_runs(late, range(seeds, SEEDS_MAX))
+            late = [result for result in results if result.missing_outcome_codes]
+            _run_seeds_and_add_results(late, range(seeds, SEEDS_MAX))
     return [result for result in results if result.runs or result.errors]
 
 
-def _add_runs(results: Sequence[CellResult], seeds: range) -> None:
+def _run_seeds_and_add_results(results: Sequence[CellResult], seeds: range) -> None:
     """Run these seeds of the cells: first all cells with the first seed, then with the next."""
     for index, seed, report in _run_cell_seeds([result.cell for result in results], seeds):
         results[index].add(seed, report)
@@ -137,17 +137,17 @@ def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
 def _write_matrix_page(path: Path, results: Sequence[CellResult]) -> None:
     """Write the page, and the results beside it, from which `make docs` writes the page again."""
     from minikafka.bench.matrix.page import render_page
-    from minikafka.bench.matrix.results import results_text
+    from minikafka.bench.matrix.results import results_to_json
 
     path.write_text(render_page(results), encoding="utf-8")
-    path.with_suffix(".json").write_text(results_text(results), encoding="utf-8")
+    path.with_suffix(".json").write_text(results_to_json(results), encoding="utf-8")
 
 
 def _show_tables(results: Sequence[CellResult]) -> None:
     """Draw each table on the terminal: a line for each fault, a column for each row of settings."""
     for table in dict.fromkeys(result.cell.table for result in results):
         same = [result for result in results if result.cell.table == table]
-        letters = {result.cell.key: result.letters or "–" for result in same}
+        letters = {result.cell.key: result.outcome_codes or "–" for result in same}
         rows = list(dict.fromkeys(result.cell.row for result in same))
         faults = dict.fromkeys(result.cell.column.name for result in same)
         numbers = [str(number) for number in range(1, len(rows) + 1)]

@@ -16,7 +16,7 @@ from minikafka.cli.failures import CommandFailed, translate_errors
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import parse_choice, parse_pairs
 from minikafka.cli.stdin_lines import read_numbered_lines
-from minikafka.cli.target import ClusterClients, Target
+from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.producer import RemoteProducer
 from minikafka.cluster.client.values import Outgoing
@@ -26,7 +26,7 @@ from minikafka.core.records.compressors import Codec
 from minikafka.harness.record_reader import (
     CSV_NOTE,
     has_csv_header,
-    is_dump,
+    is_topic_dump,
     looks_like_record,
     parse_record,
 )
@@ -43,7 +43,7 @@ _BATCH_RECORDS_MAX = 10_000
 
 
 def produce(
-    target: Target,
+    target: ConnectionOptions,
     topic: str,
     *,
     key_separator: str | None,
@@ -102,7 +102,7 @@ def produce(
     return target.run(COMMAND, produce_from_stdin)
 
 
-def record_of_line(
+def parse_line_as_record(
     line: bytes, separator: bytes | None, headers: tuple[tuple[str, bytes | None], ...]
 ) -> Outgoing:
     """Return the record of a line; it has no key if the line has no separator."""
@@ -143,7 +143,7 @@ class _LineFormat(Struct, frozen=True):
     encoded_parts: tuple[str, ...]
     encoder: LineEncoder | None
 
-    def parse_line(self, number: int, line: bytes) -> Outgoing | None:
+    def parse_line(self, line_number: int, line: bytes) -> Outgoing | None:
         """Return the record of a line, or None for a blank line between JSON values.
 
         Raises:
@@ -152,13 +152,13 @@ class _LineFormat(Struct, frozen=True):
         if (self.is_json or self.encoder) and not line.strip():
             return None
         if self.is_json:
-            record = self._parse_json_line(f"line {number}", line)
+            record = self._parse_json_line(f"line {line_number}", line)
         else:
-            record = record_of_line(line, self.separator, self.headers)
+            record = parse_line_as_record(line, self.separator, self.headers)
         try:
             return record if self.encoder is None else self.encoder.encode(record)
         except ValueError as error:
-            raise InvalidInput(f"line {number}: {error}") from error
+            raise InvalidInput(f"line {line_number}: {error}") from error
 
     def _parse_json_line(self, where: str, line: bytes) -> Outgoing:
         try:
@@ -222,7 +222,7 @@ def _warn_about_input_format(first_lines: Sequence[str]) -> None:
     """Warn if the input is probably not meant as plain values."""
     if has_csv_header(first_lines):
         show_note(f"{COMMAND}: the input {CSV_NOTE}")
-    elif is_dump(first_lines) or any(map(looks_like_record, first_lines)):
+    elif is_topic_dump(first_lines) or any(map(looks_like_record, first_lines)):
         show_note(
             f"{COMMAND}: every line is sent as a value; add --format json to read keys and headers from it"
         )

@@ -80,7 +80,7 @@ async def _load_encoder(
     if match := _MESSAGE.fullmatch(name):
         name, message = match.groups()
     if name.isascii() and name.isdigit():
-        schema = await registry.whole_schema(int(name))
+        schema = await registry.fetch_schema_with_references(int(name))
     else:
         path = Path(name)
         is_file = _is_file(name)

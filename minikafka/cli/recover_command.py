@@ -29,7 +29,7 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
             raise ValueError(
                 f"{directory} has no data of a broker. Name the directory of --data"
             )
-        for partition, at_ms, _, path in sorted(_find_set_aside_files(directory)):
+        for partition, at_ms, _, path in sorted(_find_files_of_removed_records(directory)):
             if topic not in (None, partition.topic):
                 continue
             content = file_content(path)
@@ -57,7 +57,9 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
     return 0
 
 
-def _find_set_aside_files(directory: Path) -> Iterator[tuple[TopicPartition, int, int, Path]]:
+def _find_files_of_removed_records(
+    directory: Path,
+) -> Iterator[tuple[TopicPartition, int, int, Path]]:
     """Yield partition, time, first offset and path of each file that has left a log."""
     for path in directory.resolve().rglob("*-*/*"):
         log_name = path.parent.name.lstrip("+")

@@ -39,16 +39,20 @@ OUT_OF_MEMORY = (
 )
 
 
-def run_until_signal(work: Coroutine[None, None, int], *, hurry: bool = False) -> int:
+def run_until_signal(
+    work: Coroutine[None, None, int], *, exit_on_second_signal: bool = False
+) -> int:
     """Return the exit code of `work`, or 0 if a signal cancelled it.
 
     Also return 0 if the reader of stdout has gone, as in `consume | head`.
 
     Args:
-        hurry: a second signal ends the process at once, with exit code 128 + signal number.
+        exit_on_second_signal: a second signal ends the process at once, with exit code 128 + signal number.
     """
     try:
-        return asyncio.run(_run_with_signal_handlers(work, hurry=hurry))
+        return asyncio.run(
+            _run_with_signal_handlers(work, exit_on_second_signal=exit_on_second_signal)
+        )
     except (asyncio.CancelledError, KeyboardInterrupt):
         return 0
     except OSError as error:
@@ -66,9 +70,9 @@ def interrupt_on_signals() -> Iterator[list[int]]:
     """
     received: list[int] = []
 
-    def interrupt(number: int, _: object) -> None:
-        received.append(number)
-        if len(received) == 1 or number == signal.SIGINT:
+    def interrupt(signal_number: int, _: object) -> None:
+        received.append(signal_number)
+        if len(received) == 1 or signal_number == signal.SIGINT:
             raise KeyboardInterrupt
 
     numbers = (
@@ -136,7 +140,9 @@ def collect_garbage_after_restart(fault: Fault) -> None:
         gc.collect()
 
 
-async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, hurry: bool) -> int:
+async def _run_with_signal_handlers(
+    work: Coroutine[None, None, int], *, exit_on_second_signal: bool
+) -> int:
     task = asyncio.current_task()
     assert task is not None
     loop = asyncio.get_running_loop()
@@ -146,10 +152,10 @@ async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, hurry: 
     _exit_on_memory_error(loop)
     signalled = False
 
-    def cancel_on_signal(number: int) -> None:
+    def cancel_on_signal(signal_number: int) -> None:
         nonlocal signalled
-        if signalled and hurry:
-            os._exit(128 + number)
+        if signalled and exit_on_second_signal:
+            os._exit(128 + signal_number)
         signalled = True
         task.cancel()
 

@@ -8,9 +8,9 @@ from minikafka.cli.up_options import UpOptions
 def start_cluster(options: UpOptions) -> int:
     """Run `minikafka up`. With `--detach`, this process does not load the brokers."""
     if options.detach:
-        from minikafka.cli.detach import up_detached
+        from minikafka.cli.detach import start_background_cluster
 
-        return up_detached(options)
+        return start_background_cluster(options)
     from minikafka.cli.up import up
 
     return up(options)

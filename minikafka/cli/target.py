@@ -39,7 +39,7 @@ class ClusterClients:
         return RegistryClient(url if "://" in url else f"http://{url}", self._timeout_s)
 
 
-class Target(Struct, frozen=True):
+class ConnectionOptions(Struct, frozen=True):
     """The options with which a command names its cluster.
 
     Args:

@@ -8,12 +8,12 @@ from contextlib import contextmanager
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import join_numbers, on_terminal, show_lines, show_table
 from minikafka.cli.parsing import parse_pairs
-from minikafka.cli.target import ClusterClients, Target
+from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 
-def list_topics(target: Target, *, internal: bool) -> int:
+def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
     """Show the topics, sorted by name; in a pipe only the names, one per line."""
 
     async def fetch_and_print(clients: ClusterClients) -> None:
@@ -34,7 +34,7 @@ def list_topics(target: Target, *, internal: bool) -> int:
 
 
 def create_topic(
-    target: Target,
+    target: ConnectionOptions,
     topic: str,
     partitions: int,
     replication_factor: int,
@@ -54,7 +54,7 @@ def create_topic(
     return target.run(command, send_create)
 
 
-def delete_topic(target: Target, topic: str, *, if_exists: bool) -> int:
+def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> int:
     """Delete a topic."""
 
     async def send_delete(clients: ClusterClients) -> None:
@@ -73,7 +73,7 @@ def _ignore_error_code(code: ErrorCode | None) -> Iterator[None]:
             raise
 
 
-def empty_topic(target: Target, topic: str) -> int:
+def empty_topic(target: ConnectionOptions, topic: str) -> int:
     """Delete all records of a topic."""
     return target.run(
         "minikafka topics empty", lambda clients: clients.admin.empty_topic(topic)
@@ -81,7 +81,7 @@ def empty_topic(target: Target, topic: str) -> int:
 
 
 def alter_topic(
-    target: Target, topic: str, partitions: int | None, config: Sequence[str]
+    target: ConnectionOptions, topic: str, partitions: int | None, config: Sequence[str]
 ) -> int:
     """Add partitions and set configs. If either change is invalid, make neither."""
     command = "minikafka topics alter"
@@ -104,7 +104,7 @@ def alter_topic(
     return target.run(command, apply_changes)
 
 
-def describe_topics(target: Target, topic: str | None) -> int:
+def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
     """Show one topic, or all that are not internal: a line each, and one per partition."""
 
     async def fetch_and_print(clients: ClusterClients) -> None:

@@ -48,19 +48,19 @@ TopicConfigs = Annotated[
 Internal = Annotated[bool, typer.Option("--internal", help="Include Kafka's internal topics.")]
 
 
-def target_options(
+def connection_options(
     bootstrap_servers: BootstrapServers = None,
     command_config: CommandConfig = None,
     timeout: TimeoutSeconds = 30.0,
 ) -> Any:
-    """Return the `Target` of a command."""
-    from minikafka.cli.target import Target
+    """Return the `ConnectionOptions` of a command."""
+    from minikafka.cli.target import ConnectionOptions
 
-    return Target(bootstrap_servers, command_config, timeout)
+    return ConnectionOptions(bootstrap_servers, command_config, timeout)
 
 
 @topics_app.command("list")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_list(
     target: Any,
     internal: Annotated[bool, typer.Option(help="Include Kafka's internal topics.")] = False,
@@ -72,7 +72,7 @@ def topics_list(
 
 
 @topics_app.command("create")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_create(
     target: Any,
     topic: TopicName,
@@ -108,7 +108,7 @@ def topics_create(
 
 
 @topics_app.command("delete")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_delete(
     target: Any,
     topic: TopicName,
@@ -123,7 +123,7 @@ def topics_delete(
 
 
 @topics_app.command("describe")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_describe(
     target: Any,
     topic: Annotated[
@@ -138,7 +138,7 @@ def topics_describe(
 
 
 @topics_app.command("alter")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_alter(
     target: Any,
     topic: TopicName,
@@ -162,7 +162,7 @@ def topics_alter(
 
 
 @topics_app.command("empty")
-@with_options_of(target_options)
+@with_options_of(connection_options)
 def topics_empty(target: Any, topic: TopicName) -> int:
     """Delete all records of a topic, but keep the topic and its configs."""
     from minikafka.cli import topic_commands

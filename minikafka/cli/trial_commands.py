@@ -65,7 +65,7 @@ def trial(
             )
             _shrink_faults(job, report, shrink_s, write_to)
         if picture_file is not None:
-            _write_picture(job, seed, picture_file)
+            _write_timeline_page(job, seed, picture_file)
     show_text(json.dumps(report.as_dict()) if as_json else report.line())
     return 0 if report.ok else 1
 
@@ -134,15 +134,15 @@ def _replay_command(job: Job, seed: int) -> str:
     return command_line(words)
 
 
-def _explain_violation(job: Job, report: Report, again: Replay) -> None:
+def _explain_violation(job: Job, report: Report, replay_result: Replay) -> None:
     """Show the violation, whether a replay gave the same, and the command to replay it."""
     lines = [
-        again.line(),
+        replay_result.line(),
         f"replay with: {_replay_command(job, report.seed)}",
         f"versions: {report.versions_line()}",
     ]
     hint = f"For the last requests and faults, add --timeline {TIMELINE_LINES}."
-    parts = [again.report.text, again.timeline or hint, "\n".join(lines)]
+    parts = [replay_result.report.text, replay_result.timeline or hint, "\n".join(lines)]
     show_text("\n\n".join(filter(None, parts)))
 
 
@@ -160,7 +160,7 @@ def _shrink_faults(
     show_text(f"\n{shrink_trial(job, report, seconds=seconds, write_to=write_to)}\n")
 
 
-def _write_picture(job: Job, seed: int, file: str) -> None:
+def _write_timeline_page(job: Job, seed: int, file: str) -> None:
     from minikafka.sim.picture.drawn_seed import draw_seed
 
     try:

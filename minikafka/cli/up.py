@@ -91,9 +91,9 @@ def up(options: UpOptions) -> int:
         CommandFailed: a port is in use, files cannot be imported, or a topic could not be created.
     """
     if options.in_container:
-        from minikafka.cli.container import container_up
+        from minikafka.cli.container import start_from_container_environment
 
-        return container_up(options, _run_in_foreground)
+        return start_from_container_environment(options, _run_in_foreground)
     return _run_in_foreground(options)
 
 
@@ -184,14 +184,14 @@ def _make_process_liveness_check(process_id: int) -> Callable[[], bool]:
 
 
 def _topics_from_environment(
-    image: ImageSettings, given: Sequence[TopicSpec], brokers: int
+    image: ImageSettings, explicit_topics: Sequence[TopicSpec], brokers: int
 ) -> list[TopicSpec]:
     """Return the topics of `KAFKA_CREATE_TOPICS` that no `--topic` replaces."""
     specs = [parse_topic(text, "KAFKA_CREATE_TOPICS") for text in image.topics]
     return [
         replace(spec, replication_factor=min(spec.replication_factor or brokers, brokers))
         for name, spec in {topic.name: topic for topic in specs}.items()
-        if all(name != topic.name for topic in given)
+        if all(name != topic.name for topic in explicit_topics)
     ]
 
 
@@ -250,11 +250,13 @@ def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
         return len(options.racks.split(","))
     if not image or not (image.config or (options.in_container and options.data)):
         return BROKERS
-    from minikafka.cli.without_docker import replicas_needed
+    from minikafka.cli.without_docker import min_brokers_for_replication
 
     # A compose file publishes only the ports of the brokers that it has.
     return max(
-        1, len(image.voters), 1 if options.in_container else replicas_needed(image.config)
+        1,
+        len(image.voters),
+        1 if options.in_container else min_brokers_for_replication(image.config),
     )
 
 

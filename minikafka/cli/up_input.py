@@ -29,7 +29,9 @@ class StartInput(Struct, frozen=True):
 
     def has_timestamps(self, topic: str) -> bool:
         """Return True if a record of the topic has its own time, so that retention may delete it."""
-        return any(line.timestamp_ms >= 0 for line in _dumped_records(self.sources, topic))
+        return any(
+            line.timestamp_ms >= 0 for line in _records_from_topic_dumps(self.sources, topic)
+        )
 
 
 def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int) -> StartInput:
@@ -48,12 +50,14 @@ def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int
     sources = [replace(source, topic=source.topic or specs[0].name) for source in sources]
     topics = {spec.name: spec for spec in specs}
     for name in (str(source.topic) for source in sources):
-        needed = [line.partition + 1 for line in _dumped_records(sources, name)]
+        needed = [line.partition + 1 for line in _records_from_topic_dumps(sources, name)]
         topics.setdefault(name, TopicSpec(name, max([partitions, *needed]), None))
     return StartInput(sources, list(topics.values()))
 
 
-def _dumped_records(sources: Sequence[InputSource], topic: str) -> Iterator[InputRecord]:
+def _records_from_topic_dumps(
+    sources: Sequence[InputSource], topic: str
+) -> Iterator[InputRecord]:
     """Yield a topic's input lines that are whole records instead of plain values."""
     for source in sources:
         if source.topic == topic:
@@ -75,9 +79,9 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
     )
     maker = RecordMaker({topic: partitions})
     if source.template is None:
-        records = [maker.of_line(topic, line) for line in source.lines]
+        records = [maker.build_from_line(topic, line) for line in source.lines]
     else:
-        records = [maker.of_template(topic, source.template) for _ in range(RECORDS)]
+        records = [maker.build_from_template(topic, source.template) for _ in range(RECORDS)]
     batches: dict[int, list[Record]] = {}
     sizes: dict[int, int] = {}
     for record in records:

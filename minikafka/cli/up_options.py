@@ -123,8 +123,10 @@ def fast_parse_up_options(arguments: Sequence[str]) -> UpOptions | None:
     return options if options.brokers != 0 and highest <= 65_535 else None
 
 
-def fast_parse_options(kind: type[Struct], arguments: Sequence[str]) -> dict[str, Any] | None:
-    """Return the given fields of `kind` by name, or None if typer must read them.
+def fast_parse_options(
+    options_class: type[Struct], arguments: Sequence[str]
+) -> dict[str, Any] | None:
+    """Return the given fields of `options_class` by name, or None if typer must read them.
 
     The annotation of a field says whether its option is a flag, a number, a text or repeatable.
 
@@ -133,7 +135,7 @@ def fast_parse_options(kind: type[Struct], arguments: Sequence[str]) -> dict[str
     """
     fields = {
         option: (name, annotation.removesuffix(" | None"))
-        for name, annotation in kind.__annotations__.items()
+        for name, annotation in options_class.__annotations__.items()
         for option in flags_for_field(name)
     }
     values: dict[str, Any] = {}

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 async def create_topics(
-    cluster: AsyncCluster, specs: Sequence[TopicSpec], given: StartInput | None, command: str
+    cluster: AsyncCluster,
+    specs: Sequence[TopicSpec],
+    initial_input: StartInput | None,
+    command: str,
 ) -> None:
     """Create the topics, and write the input to those that need it.
 
@@ -28,9 +31,13 @@ async def create_topics(
     """
     files = brokers_of(cluster).files
     stored = set() if files is None else set(image_of(cluster).topics)
-    for spec in specs if given is None else given.topics:
+    for spec in specs if initial_input is None else initial_input.topics:
         name = spec.name
-        sources = [source for source in given.sources if source.topic == name] if given else []
+        sources = (
+            [source for source in initial_input.sources if source.topic == name]
+            if initial_input
+            else []
+        )
         with _translate_kafka_error(command, f"create topic {name!r}"):
             begun = files.stored.unfinished_inputs.get(name) if files else None
             # After a run in between, the topic may have records of the user.
@@ -42,14 +49,18 @@ async def create_topics(
                     note += "; delete the topic to create it again"
                     show_note(printable(f"{command}: {note}"))
                 if sources and (
-                    has := _describe_earlier_records(cluster, name, begun is not None)
+                    has := _describe_preexisting_records(cluster, name, begun is not None)
                 ):
                     fix = "delete the topic to fill it again"
                     show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
                     continue
             exists = name in image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
-                keeps = {"retention.ms": "-1"} if given and given.has_timestamps(name) else {}
+                keeps = (
+                    {"retention.ms": "-1"}
+                    if initial_input and initial_input.has_timestamps(name)
+                    else {}
+                )
                 await cluster.create_topic(
                     name,
                     partitions=spec.partitions,
@@ -67,11 +78,11 @@ async def create_topics(
 
 
 @contextmanager
-def _translate_kafka_error(command: str, what: str) -> Iterator[None]:
+def _translate_kafka_error(command: str, action: str) -> Iterator[None]:
     try:
         yield
     except KafkaError as error:
-        raise CommandFailed(command, f"cannot {what}: {error}") from error
+        raise CommandFailed(command, f"cannot {action}: {error}") from error
 
 
 def _save_input_progress(cluster: AsyncCluster, topic: str, *, is_unfinished: bool) -> None:
@@ -84,7 +95,9 @@ def _save_input_progress(cluster: AsyncCluster, topic: str, *, is_unfinished: bo
         files.save()
 
 
-def _describe_earlier_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> str:
+def _describe_preexisting_records(
+    cluster: AsyncCluster, topic: str, is_unfinished: bool
+) -> str:
     """Describe the records that a topic has had; "" if it never had one."""
     logs = [
         partition.log

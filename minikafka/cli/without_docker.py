@@ -81,7 +81,7 @@ def _replace_host(config: dict[str, str], name: str, host: str) -> None:
     config[name] = config[name].replace(f"//{address_text(host, 0)[:-1]}", f"//{_LOOPBACK}:")
 
 
-def replicas_needed(config: Mapping[str, str]) -> int:
+def min_brokers_for_replication(config: Mapping[str, str]) -> int:
     """Return how many brokers the compose file must have, by its replication factors."""
     texts = (
         config.get(f"{kind}.replication.factor", "") for kind in ("default", "offsets.topic")

@@ -18,7 +18,7 @@ class Axis:
     ticks: tuple[float, ...]
     is_log: bool = False
 
-    def share(self, value: float) -> float:
+    def fraction_along_axis(self, value: float) -> float:
         """Return the place of a value, from 0 to 1. A value outside is placed at the edge."""
         value = min(max(value, self.low), self.high)
         if self.is_log:
@@ -26,11 +26,11 @@ class Axis:
         return (value - self.low) / (self.high - self.low)
 
 
-def round_step(least: float) -> float:
-    """Return the smallest number of 1, 2, 5, 10, 20 and so on that is at least `least`."""
-    power = 10.0 ** math.floor(math.log10(least))
+def round_step(min_value: float) -> float:
+    """Return the smallest number of 1, 2, 5, 10, 20 and so on that is at least `min_value`."""
+    power = 10.0 ** math.floor(math.log10(min_value))
     return next(
-        power * factor for factor in (1, 2, 5, 10) if power * factor >= least * (1 - 1e-9)
+        power * factor for factor in (1, 2, 5, 10) if power * factor >= min_value * (1 - 1e-9)
     )
 
 
@@ -38,10 +38,10 @@ def _ticks(high: float, step: float) -> tuple[float, ...]:
     return tuple(round(index * step, 9) for index in range(int(high / step + 1e-9) + 1))
 
 
-def linear_axis(most: float, steps_max: int = 4, step_min: float = 1.0) -> Axis:
-    """Return an axis from 0 to the first tick that is at least `most`."""
-    step = round_step(max(most / steps_max, step_min))
-    high = step * max(1, math.ceil(most / step - 1e-9))
+def linear_axis(max_value: float, steps_max: int = 4, step_min: float = 1.0) -> Axis:
+    """Return an axis from 0 to the first tick that is at least `max_value`."""
+    step = round_step(max(max_value / steps_max, step_min))
+    high = step * max(1, math.ceil(max_value / step - 1e-9))
     return Axis(0.0, high, _ticks(high, step))
 
 
@@ -54,10 +54,10 @@ def time_axis(end_s: float, steps_max: int) -> Axis:
     return Axis(0.0, end_s, _ticks(end_s, step))
 
 
-def log_axis(least: float, most: float) -> Axis:
+def log_axis(min_value: float, max_value: float) -> Axis:
     """Return an axis of powers of ten that covers both values, and starts at 0.1 or above."""
-    first = math.floor(math.log10(max(least, 0.1)))
-    last = max(math.ceil(math.log10(max(most, 0.1))), first + 1)
+    first = math.floor(math.log10(max(min_value, 0.1)))
+    last = max(math.ceil(math.log10(max(max_value, 0.1))), first + 1)
     stride = math.ceil((last - first + 1) / _LOG_TICKS_MAX)
     ticks = tuple(10.0**power for power in range(first, last + 1, stride))
     return Axis(10.0**first, 10.0**last, ticks, is_log=True)

@@ -18,7 +18,7 @@ from minikafka.harness.record_reader import (
     InputRecord,
     has_csv_header,
     looks_like_record,
-    read_entries,
+    parse_records_or_values,
 )
 from minikafka.harness.template import from_template
 from minikafka.harness.user_files import InvalidInput, read_text
@@ -99,7 +99,7 @@ def read_sources(
                 "--input: %s is used as a value; to load a file, write --input %s", rest, fixed
             )
         return [InputSource(topic, rest)]
-    lines = read_entries(read_text(path, "--input"), str(path), "--input")
+    lines = parse_records_or_values(read_text(path, "--input"), str(path), "--input")
     if not lines:
         raise InvalidInput(f"--input: {path} has no records: write one value a line")
     values = [line for line in lines[:2] if isinstance(line, str)]
@@ -145,11 +145,11 @@ class RecordMaker:
         self._topics = topics
         self._counts: Counter[str] = Counter()
 
-    def of_template(self, topic: str, template: str) -> InputRecord:
+    def build_from_template(self, topic: str, template: str) -> InputRecord:
         """Return the next record of a template."""
         return self._build_record(topic, template, is_template=True)
 
-    def of_line(self, topic: str, line: str | InputRecord) -> InputRecord:
+    def build_from_line(self, topic: str, line: str | InputRecord) -> InputRecord:
         """Return the record of a line of a file."""
         if isinstance(line, str):
             return self._build_record(topic, line, is_template=False)

@@ -106,7 +106,7 @@ def document(title: str, style: str, parts: Iterable[str]) -> str:
     return _HEAD + "\n".join(join_markup([part]) for part in (*head, *parts)) + "\n</html>\n"
 
 
-def in_light_colours(style: str) -> Markup:
+def inline_light_theme_colours(style: str) -> Markup:
     """Return CSS without variables, which many viewers of SVG files do not know."""
     return Markup(re.sub(r"var\(--(\w+)\)", lambda match: _COLOURS[match[1]][0], style))
 

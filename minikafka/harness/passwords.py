@@ -67,12 +67,14 @@ def password_mask(words: Iterable[str]) -> Callable[[str], str]:
     return mask
 
 
-def value_mask(pairs: Iterable[str], harmless: Collection[str] = ()) -> Callable[[str], str]:
+def make_value_masker(
+    pairs: Iterable[str], harmless: Collection[str] = ()
+) -> Callable[[str], str]:
     """Return a function that hides the values of `NAME=VALUE` pairs, whatever their form.
 
     Only placeholders, paths in `{dir}`, booleans, small numbers and the `harmless` values stay.
 
-    >>> mask = value_mask(["LICENCE=a1b2c3d4", "BROKER={address}"])
+    >>> mask = make_value_masker(["LICENCE=a1b2c3d4", "BROKER={address}"])
     >>> mask("LICENCE=a1b2c3d4"), mask("BROKER={address}"), mask("a1b2c3d4 has expired")
     ('LICENCE=***', 'BROKER={address}', '*** has expired')
     """
@@ -95,18 +97,18 @@ def value_mask(pairs: Iterable[str], harmless: Collection[str] = ()) -> Callable
     return mask
 
 
-def masked_values(data: Any, mask: Callable[[str], str]) -> Any:
+def mask_passwords_in_json(data: Any, mask: Callable[[str], str]) -> Any:
     """Return the data of a JSON file without passwords: in its texts, and as values of their keys."""
     if isinstance(data, dict):
         is_secret = {key for key in data if _WHOLE_VARIABLE.fullmatch(f"{key}=x")}
         return {
             key: MASK
             if key in is_secret and isinstance(value, str)
-            else masked_values(value, mask)
+            else mask_passwords_in_json(value, mask)
             for key, value in data.items()
         }
     if isinstance(data, list | tuple):
-        return [masked_values(item, mask) for item in data]
+        return [mask_passwords_in_json(item, mask) for item in data]
     return mask(data) if isinstance(data, str) else data
 
 

@@ -68,7 +68,7 @@ class InputRecord(Struct, frozen=True):
     decoded: tuple[tuple[str, bytes], ...] = ()
 
 
-def read_entries(text: str, name: str, option: str) -> Sequence[str | InputRecord]:
+def parse_records_or_values(text: str, name: str, option: str) -> Sequence[str | InputRecord]:
     """Return the records of a dump, or the plain values of any other text.
 
     Args:
@@ -79,7 +79,7 @@ def read_entries(text: str, name: str, option: str) -> Sequence[str | InputRecor
     """
     entries = split_entries(text, f"{option}: {name}")
     values = [entry for _, entry in entries]
-    if not is_dump(values):
+    if not is_topic_dump(values):
         return values
     return [parse_record(entry, f"{option}: line {line} of {name}") for line, entry in entries]
 
@@ -130,7 +130,7 @@ def _json_on_one_line(text: str) -> str:
     return _LAYOUT.sub(lambda match: match[1] or (f"{match[2]} " if match[2] else ""), text)
 
 
-def is_dump(entries: Sequence[str]) -> bool:
+def is_topic_dump(entries: Sequence[str]) -> bool:
     """Return True if any entry was printed by a tool that dumps topics.
 
     The decision is for the whole file, so that a damaged record never passes as a value.
@@ -233,13 +233,15 @@ def _integer_field(fields: dict[str, Any], name: str) -> int:
     return int(text)
 
 
-def _parse_headers(given: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
-    if isinstance(given, dict):
-        given = list(given.items())
+def _parse_headers(raw_headers: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
+    if isinstance(raw_headers, dict):
+        raw_headers = list(raw_headers.items())
         is_flat = False
-    if not isinstance(given, list):
+    if not isinstance(raw_headers, list):
         raise TypeError("its headers are not a list")
-    for header in zip(given[::2], given[1::2], strict=True) if is_flat else given:
+    for header in (
+        zip(raw_headers[::2], raw_headers[1::2], strict=True) if is_flat else raw_headers
+    ):
         match header:
             case [str() as name, value] | {"key": str() as name, "value": value}:
                 yield name, _to_bytes(value)

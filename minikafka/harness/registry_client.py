@@ -66,7 +66,7 @@ class RegistryClient:
         if name not in self._decoders:
             if len(self._decoders) >= _DECODERS_MAX:
                 self._decoders.clear()
-            schema = await self.whole_schema(name)
+            schema = await self.fetch_schema_with_references(name)
             self._decoders[name] = f"the registry has no schema {name}"
             try:
                 if schema is not None:
@@ -102,7 +102,7 @@ class RegistryClient:
         )
         return int(answer["version"])
 
-    async def whole_schema(self, name: int | str) -> WholeSchema | None:
+    async def fetch_schema_with_references(self, name: int | str) -> WholeSchema | None:
         """Return the schema with an id or a GUID, and all that it refers to; or None."""
         if isinstance(name, int):
             schema = await self._get_or_none(f"/schemas/ids/{name}")

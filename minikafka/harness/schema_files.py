@@ -29,7 +29,7 @@ class SchemaFiles:
     ) -> tuple[int, Encoder]:
         """Register the schema of a subject; return its id and its encoder."""
         number = await self._register_file(subject, path)
-        schema = await self._registry.whole_schema(number)
+        schema = await self._registry.fetch_schema_with_references(number)
         assert schema is not None, "it is registered"
         try:
             return number, encoder_of(schema, message)

@@ -12,7 +12,7 @@ def record_uuid(name: str) -> UUID:
     return UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
 
 
-def from_template(template: bytes, number: int, name: str | None = None) -> bytes:
+def from_template(template: bytes, record_number: int, name: str | None = None) -> bytes:
     """Return the bytes of one record.
 
     Args:
@@ -21,10 +21,12 @@ def from_template(template: bytes, number: int, name: str | None = None) -> byte
     >>> from_template(b"{id} {n} {n%5}", 7, "order-7"), from_template(b"{id} {n} {n%5}", 7)
     (b'order-7 7 2', b'{id} 7 {n%5}')
     """
-    filled = template.replace(b"{n}", b"%d" % number)
+    filled = template.replace(b"{n}", b"%d" % record_number)
     if name is None:
         return filled
     filled = filled.replace(b"{id}", name.encode()).replace(
         b"{uuid}", str(record_uuid(name)).encode()
     )
-    return re.sub(rb"\{n%([1-9]\d{0,5})\}", lambda n: b"%d" % (number % int(n[1])), filled)
+    return re.sub(
+        rb"\{n%([1-9]\d{0,5})\}", lambda n: b"%d" % (record_number % int(n[1])), filled
+    )

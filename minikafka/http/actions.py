@@ -18,7 +18,7 @@ from minikafka.broker.net.http.errors import (
 from minikafka.cluster.faults.network_faults import UnknownEndpoint
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 from minikafka.http.views import describe_topic
 
 SNAPSHOTS_MAX = 16
@@ -26,7 +26,7 @@ SNAPSHOTS_MAX = 16
 
 
 @contextmanager
-def translate_cluster_errors(call: Call) -> Iterator[None]:
+def translate_cluster_errors(call: ApiRequest) -> Iterator[None]:
     """Convert the exceptions of a cluster method into HTTP errors."""
     try:
         yield
@@ -51,7 +51,7 @@ def translate_cluster_errors(call: Call) -> Iterator[None]:
         raise HttpError(CONFLICT, ErrorCode.BROKER_NOT_AVAILABLE, message) from error
 
 
-async def take_snapshot(call: Call) -> dict[str, Any]:
+async def take_snapshot(call: ApiRequest) -> dict[str, Any]:
     """Save the state of the cluster in memory."""
     server = call.server
     async with server.broker_lock:
@@ -64,7 +64,7 @@ async def take_snapshot(call: Call) -> dict[str, Any]:
     return {"id": server.snapshot_count}
 
 
-async def restore_snapshot(call: Call) -> dict[str, Any]:
+async def restore_snapshot(call: ApiRequest) -> dict[str, Any]:
     """Return the cluster to a saved state."""
     server = call.server
     number = call.given["id"]
@@ -81,7 +81,7 @@ async def restore_snapshot(call: Call) -> dict[str, Any]:
     return {}
 
 
-async def create_topic(call: Call) -> dict[str, Any]:
+async def create_topic(call: ApiRequest) -> dict[str, Any]:
     """Create a topic; return when every partition has a leader."""
     body = call.body
     try:
@@ -95,7 +95,7 @@ async def create_topic(call: Call) -> dict[str, Any]:
     return describe_topic(topic)
 
 
-async def delete_topic(call: Call) -> dict[str, Any]:
+async def delete_topic(call: ApiRequest) -> dict[str, Any]:
     """Delete a topic; return when no running broker has it any more."""
     try:
         await call.cluster.delete_topic(call.given["topic"])
@@ -104,12 +104,12 @@ async def delete_topic(call: Call) -> dict[str, Any]:
     return {}
 
 
-def _propagation_timeout_error(done: str) -> HttpError:
-    message = f"{done}, but some brokers do not have the change yet; do not repeat the request"
+def _propagation_timeout_error(completed_action: str) -> HttpError:
+    message = f"{completed_action}, but some brokers do not have the change yet; do not repeat the request"
     return HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message)
 
 
-async def advance_clock(call: Call) -> dict[str, Any]:
+async def advance_clock(call: ApiRequest) -> dict[str, Any]:
     """Let time pass for the brokers."""
     async with call.server.broker_lock:
         with translate_cluster_errors(call):

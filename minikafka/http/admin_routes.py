@@ -8,7 +8,7 @@ from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
 from minikafka.cluster.internals import admin_of, brokers_of
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.http.actions import translate_cluster_errors
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import OffsetResetBody
 from minikafka.http.views import partitions_of
 
@@ -16,7 +16,7 @@ _RETRY_S = 10.0
 """Long enough for a failover, and below the time limit of a handler."""
 
 
-async def reset_offsets(call: Call) -> dict[str, Any]:
+async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
     """Commit new offsets for a group without members; return them with the previous ones."""
     body: OffsetResetBody = call.body
     admin = admin_of(call.cluster, _RETRY_S)
@@ -39,19 +39,19 @@ async def reset_offsets(call: Call) -> dict[str, Any]:
     }
 
 
-async def delete_group(call: Call) -> dict[str, Any]:
+async def delete_group(call: ApiRequest) -> dict[str, Any]:
     """Delete a group without members, and its offsets."""
     await admin_of(call.cluster, _RETRY_S).delete_group(call.body.group)
     return {}
 
 
-async def empty_topic(call: Call) -> dict[str, Any]:
+async def empty_topic(call: ApiRequest) -> dict[str, Any]:
     """Delete all records of a topic."""
     await admin_of(call.cluster, _RETRY_S).empty_topic(call.given["topic"])
     return {}
 
 
-async def add_partitions(call: Call) -> dict[str, Any]:
+async def add_partitions(call: ApiRequest) -> dict[str, Any]:
     """Add partitions to a topic; return when the metadata has them."""
     name = call.given["topic"]
     await admin_of(call.cluster).add_partitions(name, call.body.partitions)

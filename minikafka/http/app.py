@@ -37,8 +37,15 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.changes import Event
 from minikafka.http.feed import Listener
 from minikafka.http.fields import validate_value
-from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, media_of, negotiate_media
-from minikafka.http.routes import Call, Route, ServerState, find_route, read_parameters
+from minikafka.http.media import (
+    CONTENT_TYPES,
+    Media,
+    decode,
+    encode,
+    negotiate_media,
+    parse_content_type,
+)
+from minikafka.http.routes import ApiRequest, Route, ServerState, find_route, read_parameters
 
 INDEX = "index.html"
 
@@ -125,7 +132,7 @@ class App:
                 media = negotiate_media(request.headers.get("Accept"))
             given = read_parameters(route, texts, list(request.rel_url.query.items()))
             body = await self._read_validated_body(request, route)
-            value = await _run_handler(route, Call(self._server, given, body))
+            value = await _run_handler(route, ApiRequest(self._server, given, body))
             if isinstance(value, Listener):
                 self._count_response(name, route.status)
                 return await self._stream_events(request, value)
@@ -157,7 +164,7 @@ class App:
     async def _read_validated_body(self, request: web.BaseRequest, route: Route) -> Any:
         if route.body is None:
             return None
-        media = media_of(request.headers.get("Content-Type", ""))
+        media = parse_content_type(request.headers.get("Content-Type", ""))
         data = await read_body(request, self._limits)
         return validate_value(decode(data, media), route.body, "the body")
 
@@ -208,7 +215,7 @@ class App:
             await response.write(data)
 
 
-async def _run_handler(route: Route, call: Call) -> Any:
+async def _run_handler(route: Route, call: ApiRequest) -> Any:
     """Return the handler's result; turn the errors of the cluster into an `HttpError`."""
     try:
         async with asyncio.timeout(route.seconds):
@@ -243,12 +250,12 @@ def error_response(error: HttpError, media: Media = "json") -> web.Response:
 
 
 def _encode_response(
-    status: int, value: object, media: Media, more: Mapping[str, str]
+    status: int, value: object, media: Media, extra_headers: Mapping[str, str]
 ) -> web.Response:
-    headers = {**_HEADERS, **more, "Content-Type": CONTENT_TYPES[media]}
+    headers = {**_HEADERS, **extra_headers, "Content-Type": CONTENT_TYPES[media]}
     return web.Response(status=status, headers=headers, body=encode(value, media))
 
 
-def _encode_event(number: int, event: Event) -> bytes:
+def _encode_event(event_id: int, event: Event) -> bytes:
     data = json.dumps(event.data, separators=(",", ":"))
-    return f"id: {number}\nevent: {event.kind}\ndata: {data}\n\n".encode()
+    return f"id: {event_id}\nevent: {event.kind}\ndata: {data}\n\n".encode()

@@ -48,7 +48,7 @@ from minikafka.faults import (
     cluster_faults,
 )
 from minikafka.http.actions import translate_cluster_errors
-from minikafka.http.routes import Call, Route
+from minikafka.http.routes import ApiRequest, Route
 from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, about
 from minikafka.http.views import get_broker
 
@@ -82,46 +82,50 @@ _BOUNDED: Mapping[Any, Any] = {
 """The types of fields in a request, which have limits, by their types in a fault."""
 
 
-async def get_broker_actions(call: Call) -> dict[str, Any]:
+async def get_broker_actions(call: ApiRequest) -> dict[str, Any]:
     """Return each fault that every broker can have, and each of its modes."""
     # Most clusters have no TLS, and a new certificate without options breaks nothing.
     kinds = (
         k for k in cluster_faults() if issubclass(k, BrokerFault) and k is not RotateCertificate
     )
-    return {"faults": [action for kind in kinds for action in _console_actions(kind)]}
+    return {
+        "faults": [action for kind in kinds for action in _web_console_actions_for_fault(kind)]
+    }
 
 
-def _console_actions(kind: type[Fault]) -> Iterator[dict[str, Any]]:
-    label = kind.name.replace("_", " ").capitalize()
-    route = kind.name.replace("_", "-")
-    common = {"states": _STATES.get(kind, ("up",)), "erases": kind is ReplaceDisk}
-    yield {"label": label, "route": route, "summary": kind.summary(), **common}
-    for field, text in kind.arguments():
+def _web_console_actions_for_fault(fault_class: type[Fault]) -> Iterator[dict[str, Any]]:
+    label = fault_class.name.replace("_", " ").capitalize()
+    route = fault_class.name.replace("_", "-")
+    common = {"states": _STATES.get(fault_class, ("up",)), "erases": fault_class is ReplaceDisk}
+    yield {"label": label, "route": route, "summary": fault_class.summary(), **common}
+    for field, text in fault_class.arguments():
         for mode in get_args(field.type) if get_origin(field.type) is Literal else ():
             if mode != field.default:
                 path = f"{route}?{field.name}={mode}"
                 yield {"label": f"{label}: {mode}", "route": path, "summary": text, **common}
 
 
-def _build_fault_route(kind: type[Fault]) -> Route:
+def _build_fault_route(fault_class: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
-    path = command_name(kind.name)
-    handler = partial(_handle_fault_request, kind, {})
-    fields = _build_request_struct(kind)
-    if issubclass(kind, BrokerFault):
-        return _build_broker_route(path, kind.summary(), handler, fields or Fields)
+    path = command_name(fault_class.name)
+    handler = partial(_handle_fault_request, fault_class, {})
+    fields = _build_request_struct(fault_class)
+    if issubclass(fault_class, BrokerFault):
+        return _build_broker_route(path, fault_class.summary(), handler, fields or Fields)
     return Route(
         "POST",
-        f"{kind.path}/{path}",
-        f"{kind.name}_network" if issubclass(kind, LinkFault) else kind.name,
-        kind.summary(),
+        f"{fault_class.path}/{path}",
+        f"{fault_class.name}_network"
+        if issubclass(fault_class, LinkFault)
+        else fault_class.name,
+        fault_class.summary(),
         handler,
-        BrokerBody if kind is AddBroker else DoneBody,
+        BrokerBody if fault_class is AddBroker else DoneBody,
         body=fields,
         errors=(404, 409, 504)
-        if issubclass(kind, LeaderFault | MethodCall)
+        if issubclass(fault_class, LeaderFault | MethodCall)
         else (409,)
-        if issubclass(kind, RegistryFault)
+        if issubclass(fault_class, RegistryFault)
         else (404,)
         if fields
         else (),
@@ -143,7 +147,7 @@ def _build_broker_route(path: str, summary: str, handler: Any, query: Any = Fiel
     )
 
 
-def _build_request_struct(kind: type[Fault]) -> Any:
+def _build_request_struct(fault_class: type[Fault]) -> Any:
     """Return the struct with the fields that are not in the path; None if there are none."""
     fields = [
         (
@@ -154,11 +158,11 @@ def _build_request_struct(kind: type[Fault]) -> Any:
             ],
             field.default,
         )
-        for field, text in kind.arguments()
-        if not (field.name == "broker" and issubclass(kind, BrokerFault))
+        for field, text in fault_class.arguments()
+        if not (field.name == "broker" and issubclass(fault_class, BrokerFault))
     ]
-    name = "Cut" if kind.name == "partition" else kind.__name__  # a released name
-    namespace = {"__doc__": kind.summary()}
+    name = "Cut" if fault_class.name == "partition" else fault_class.__name__  # a released name
+    namespace = {"__doc__": fault_class.summary()}
     return (
         msgspec.defstruct(f"{name}Body", fields, bases=(Fields,), namespace=namespace)
         if fields
@@ -167,15 +171,15 @@ def _build_request_struct(kind: type[Fault]) -> Any:
 
 
 async def _handle_fault_request(
-    kind: type[Fault], fixed: Mapping[str, Any], call: Call
+    fault_class: type[Fault], fixed_arguments: Mapping[str, Any], call: ApiRequest
 ) -> dict[str, Any]:
     """Cause a fault; return the state of its broker, if it has one."""
     body = {} if call.body is None else structs.asdict(call.body)
-    values = {**call.given, **body, **fixed}
+    values = {**call.given, **body, **fixed_arguments}
     if values.get("config") is not None:
         values["config"] = _parse_configs(values["config"])
     try:
-        fault = msgspec.convert(values, kind)
+        fault = msgspec.convert(values, fault_class)
     except msgspec.ValidationError as error:
         raise bad_request(str(error)) from None
     for endpoint in fault.endpoints:
@@ -194,7 +198,7 @@ async def _handle_fault_request(
     return await get_broker(call) if isinstance(fault, BrokerFault) else {}
 
 
-def _apply_fault(fault: Fault, call: Call) -> Any:
+def _apply_fault(fault: Fault, call: ApiRequest) -> Any:
     if isinstance(fault, WaitForRecords):  # the response does not include the records
         return waits_of(call.cluster).wait_for_count(fault.topic, fault.count, fault.timeout)
     return fault.apply(call.cluster)
@@ -214,7 +218,7 @@ class LoadBalancerBody(Fields):
     bootstrap_servers: Annotated[str, about("Address for Kafka clients.")]
 
 
-async def _open_load_balancer(call: Call) -> dict[str, Any]:
+async def _open_load_balancer(call: ApiRequest) -> dict[str, Any]:
     return {"bootstrap_servers": call.cluster.load_balancer}
 
 
@@ -232,7 +236,7 @@ class ConnectionsBody(Fields):
     connections: list[ConnectionRecord]
 
 
-async def _list_connections(call: Call) -> dict[str, Any]:
+async def _list_connections(call: ApiRequest) -> dict[str, Any]:
     client_id = call.given["client_id"]
     broker = call.given["broker"]
     connections = [

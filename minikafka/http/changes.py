@@ -46,7 +46,7 @@ def diff_overviews(before: Overview, after: Overview) -> Steps[list[Event]]:
     return events
 
 
-def offsets_event(before: Overview | None, after: Overview) -> Event | None:
+def build_changed_offsets_event(before: Overview | None, after: Overview) -> Event | None:
     """Return one event with the offsets of all replicas that changed, or None if none did."""
     topics = {}
     for topic in after.topics.values():

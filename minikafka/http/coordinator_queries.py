@@ -61,7 +61,7 @@ async def _query_all_brokers(
 # --- groups ---------------------------------------------------------------------------------
 
 
-async def groups_of(
+async def fetch_all_groups(
     cluster: AsyncCluster, *, members: bool = True
 ) -> tuple[list[dict[str, Any]], list[int]]:
     """Return the groups, sorted by name, and the running brokers that did not answer.
@@ -112,7 +112,9 @@ def _describe_member(member: GroupMember) -> dict[str, Any]:
 # --- transactions (KIP-664) -----------------------------------------------------------------
 
 
-async def transactions_of(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], list[int]]:
+async def fetch_all_transactions(
+    cluster: AsyncCluster,
+) -> tuple[list[dict[str, Any]], list[int]]:
     """Return the transactional ids, sorted, and the running brokers that did not answer."""
     return await _query_all_brokers(
         cluster, partial(_query_transactions, cluster), "transactional_id"

@@ -11,17 +11,17 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.actions import translate_cluster_errors
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 
 _FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional_id")
 
 
-async def list_faults(call: Call) -> dict[str, Any]:
+async def list_faults(call: ApiRequest) -> dict[str, Any]:
     """Return the rules that can still fire."""
     return {"faults": [_describe_fault(fault) for fault in call.cluster.faults]}
 
 
-async def add_fault(call: Call) -> dict[str, Any]:
+async def add_fault(call: ApiRequest) -> dict[str, Any]:
     """Add a rule."""
     given = asdict(call.body)
     brokers = call.cluster.brokers
@@ -36,7 +36,7 @@ async def add_fault(call: Call) -> dict[str, Any]:
     return _describe_fault(call.cluster.faults.add(rule))
 
 
-async def remove_fault(call: Call) -> dict[str, Any]:
+async def remove_fault(call: ApiRequest) -> dict[str, Any]:
     """Remove one rule."""
     number = call.given["fault"]
     for fault in call.cluster.faults:
@@ -47,13 +47,13 @@ async def remove_fault(call: Call) -> dict[str, Any]:
     raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, message)
 
 
-async def remove_faults(call: Call) -> dict[str, Any]:
+async def remove_faults(call: ApiRequest) -> dict[str, Any]:
     """Remove all rules."""
     call.cluster.faults.clear()
     return {}
 
 
-async def list_requests(call: Call) -> dict[str, Any]:
+async def list_requests(call: ApiRequest) -> dict[str, Any]:
     """Return the newest requests of clients, newest last."""
     filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
     with translate_cluster_errors(call):

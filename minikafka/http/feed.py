@@ -23,7 +23,7 @@ from minikafka.cluster.overview import Overview, overview_steps
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
-from minikafka.http.changes import Event, diff_overviews, offsets_event
+from minikafka.http.changes import Event, build_changed_offsets_event, diff_overviews
 
 T = TypeVar("T")
 
@@ -113,30 +113,32 @@ class Feed:
         """True if the feed accepts no more listeners."""
         return len(self._listeners) >= self._listeners_max
 
-    def watch(self) -> None:
+    def start_recording(self) -> None:
         """Begin to record changes for later listeners, starting with the present topics."""
         if self._watching is None:
-            self._watching = asyncio.get_running_loop().create_task(self._poll_while_idle())
+            self._watching = asyncio.get_running_loop().create_task(
+                self._poll_while_no_listeners()
+            )
 
     async def refresh(self) -> None:
         """Read the state of the cluster, unless the polling task is running."""
         if not self._is_polling:
             await self._refresh()
 
-    def listen(self, *, offsets: bool = False, past: bool = False) -> Listener:
+    def listen(self, *, offsets: bool = False, replay_past_events: bool = False) -> Listener:
         """Return a new listener; its first event is `hello`, with the state of the last poll.
 
         Args:
-            past: first send the earlier events.
+            replay_past_events: first send the earlier events.
         """
         state = self._latest
         hello = _with_timestamp(
-            state, _hello_event(state, brokers_of(self._cluster).hosting.cuts())
+            state, _build_initial_state_event(state, brokers_of(self._cluster).hosting.cuts())
         )
         listener = Listener(offsets=offsets)
-        for event in [*self._past, hello] if past else [hello]:
+        for event in [*self._past, hello] if replay_past_events else [hello]:
             listener.put(event)
-        offset_changes = offsets_event(None, state)
+        offset_changes = build_changed_offsets_event(None, state)
         if offset_changes is not None:
             listener.put(_with_timestamp(state, offset_changes))
         self._listeners.append(listener)
@@ -191,7 +193,7 @@ class Feed:
             self._latest = now
             return before
 
-    async def _poll_while_idle(self) -> None:
+    async def _poll_while_no_listeners(self) -> None:
         """Look for changes while there are no listeners."""
         loop = asyncio.get_running_loop()
         took = 0.0
@@ -212,7 +214,7 @@ class Feed:
                 began = loop.time()
                 before = await self._refresh()
                 if any(listener.offsets for listener in self._listeners):
-                    offset_changes = offsets_event(before, self._latest)
+                    offset_changes = build_changed_offsets_event(before, self._latest)
                     if offset_changes is not None:
                         self._publish(_with_timestamp(self._latest, offset_changes))
                 self._listeners = [
@@ -241,7 +243,7 @@ def _with_timestamp(state: Overview, event: Event) -> Event:
     return Event(event.kind, {"time_ms": state.timestamp_ms, **event.data})
 
 
-def _hello_event(state: Overview, links: Iterable[tuple[Endpoint, ...]]) -> Event:
+def _build_initial_state_event(state: Overview, links: Iterable[tuple[Endpoint, ...]]) -> Event:
     return Event(
         "hello",
         {

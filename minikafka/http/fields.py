@@ -32,24 +32,26 @@ class Blob(bytes):
     __slots__ = ()
 
 
-def validate_value(value: object, kind: Any, where: str) -> Any:
+def validate_value(value: object, expected_type: Any, where: str) -> Any:
     """Return a decoded value as an instance of a type, with all defaults.
 
     Raises:
         HttpError: 400. Its message has the path of the invalid field, which begins with `where`.
     """
     try:
-        return msgspec.convert(value, kind, dec_hook=_decode_blob)
+        return msgspec.convert(value, expected_type, dec_hook=_decode_blob)
     except msgspec.ValidationError as error:
         problem, is_inside, _ = str(error).partition(_PATH)
     if is_inside:
         # msgspec's path has neither the keys of a mapping nor the invalid value.
-        for step, part, part_kind in _child_values(value, kind):
+        for step, part, part_kind in _child_values(value, expected_type):
             validate_value(part, part_kind, where + step)
-    raise bad_request(_format_validation_error(where, value, kind, problem.replace("`", "")))
+    raise bad_request(
+        _format_validation_error(where, value, expected_type, problem.replace("`", ""))
+    )
 
 
-def parse_url_parameter(text: str, kind: Any, where: str) -> Any:
+def parse_url_parameter(text: str, expected_type: Any, where: str) -> Any:
     """Return the value of a parameter in a URL; see `validate_value`.
 
     msgspec's lax mode would also accept `1e1` as a number and `1` as true.
@@ -58,7 +60,7 @@ def parse_url_parameter(text: str, kind: Any, where: str) -> Any:
         raise bad_request(f"{where} must be UTF-8")
     value: object = text
     word = text.strip().lower()
-    match _union_members(kind)[0]:
+    match _union_members(expected_type)[0]:
         case inspect.IntType() if _DIGITS.fullmatch(text):
             value = int(text)
         case inspect.FloatType() if _DECIMAL.fullmatch(word):
@@ -67,12 +69,12 @@ def parse_url_parameter(text: str, kind: Any, where: str) -> Any:
             value = word == "true"
         case inspect.LiteralType(values) if word in values:
             value = word
-    return validate_value(value, kind, where)
+    return validate_value(value, expected_type, where)
 
 
-def _decode_blob(kind: type, value: object) -> Blob:
-    if kind is not Blob:
-        raise NotImplementedError(f"the HTTP API cannot read a {kind.__name__}")
+def _decode_blob(expected_type: type, value: object) -> Blob:
+    if expected_type is not Blob:
+        raise NotImplementedError(f"the HTTP API cannot read a {expected_type.__name__}")
     match value:
         case bytes():
             return Blob(value)
@@ -84,10 +86,10 @@ def _decode_blob(kind: type, value: object) -> Blob:
     raise ValueError('Expected a string, null or {"base64": "..."}')
 
 
-def _child_values(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]:
+def _child_values(value: object, expected_type: Any) -> Iterator[tuple[str, object, Any]]:
     """Yield the step of the path, the value and the type of each part of a value."""
-    origin = get_origin(kind)
-    inner = get_args(kind)
+    origin = get_origin(expected_type)
+    inner = get_args(expected_type)
     if origin in (Annotated, Union, UnionType):
         for member in inner[:1] if origin is Annotated else inner:
             yield from _child_values(value, member)
@@ -97,23 +99,25 @@ def _child_values(value: object, kind: Any) -> Iterator[tuple[str, object, Any]]
         for name, member in value.items():
             yield " has a name that", name, inner[0]
             yield f".{_escape_and_truncate(name, 60)}", member, inner[1]
-    elif hasattr(kind, "__struct_config__") and isinstance(value, dict):
+    elif hasattr(expected_type, "__struct_config__") and isinstance(value, dict):
         yield from ((" has a name that", name, str) for name in value)
-        config = kind.__struct_config__
+        config = expected_type.__struct_config__
         if config.tag is None or value.get(config.tag_field) == config.tag:
-            for field in structs.fields(kind):
+            for field in structs.fields(expected_type):
                 if field.encode_name in value:
                     yield f".{field.encode_name}", value[field.encode_name], field.type
 
 
-def _format_validation_error(where: str, value: object, kind: Any, problem: str) -> str:
+def _format_validation_error(
+    where: str, value: object, expected_type: Any, problem: str
+) -> str:
     """Return one line of ASCII with the field, the problem and what the field accepts."""
     if expected := _EXPECTED.fullmatch(problem):
         return (
             f"{where} must be {expected[1]}, not {_escape_and_truncate(_SHORT.repr(value), 60)}"
         )
     known: list[object] = []
-    for alternative in _union_members(kind):
+    for alternative in _union_members(expected_type):
         if isinstance(alternative, inspect.LiteralType):
             known += alternative.values
         elif isinstance(alternative, inspect.StructType) and isinstance(value, dict):
@@ -129,9 +133,9 @@ def _format_validation_error(where: str, value: object, kind: Any, problem: str)
     return f"{where}: {_escape_and_truncate(problem[:1].lower() + problem[1:], 120)}{fix}"
 
 
-def _union_members(kind: Any) -> list[inspect.Type]:
+def _union_members(expected_type: Any) -> list[inspect.Type]:
     """Return the types of a union, or the one type, without their descriptions."""
-    waiting = [inspect.type_info(kind)]
+    waiting = [inspect.type_info(expected_type)]
     members = []
     for type_info in waiting:
         if isinstance(type_info, inspect.Metadata):
@@ -148,6 +152,6 @@ _SHORT = Repr()
 _SHORT.maxstring = _SHORT.maxother = _SHORT.maxlong = 600
 
 
-def _escape_and_truncate(text: str, most: int) -> str:
-    text = re.sub(r"[^ -~]", lambda match: ascii(match[0])[1:-1], text[: most + 1])
-    return text if len(text) <= most else text[: most - 3] + "..."
+def _escape_and_truncate(text: str, max_length: int) -> str:
+    text = re.sub(r"[^ -~]", lambda match: ascii(match[0])[1:-1], text[: max_length + 1])
+    return text if len(text) <= max_length else text[: max_length - 3] + "..."

@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.polling import cancel_and_wait
-from minikafka.http.coordinator_queries import groups_of
+from minikafka.http.coordinator_queries import fetch_all_groups
 
 SAMPLE_SECONDS = 2.0
 PAUSE_RATIO = 50
@@ -28,7 +28,7 @@ class LagHistory:
         self._samples: dict[str, deque[tuple[int, int]]] = {}
         self._task: asyncio.Task[None] | None = None
 
-    def watch(self, cluster: AsyncCluster) -> None:
+    def start_recording(self, cluster: AsyncCluster) -> None:
         """Begin to take samples."""
         self._task = asyncio.get_running_loop().create_task(self._sample_periodically(cluster))
 
@@ -62,7 +62,7 @@ class LagHistory:
         loop = asyncio.get_running_loop()
         while True:
             began = loop.time()
-            groups, _ = await groups_of(cluster, members=False)
+            groups, _ = await fetch_all_groups(cluster, members=False)
             self.add(cluster.overview(with_topics=False).timestamp_ms, groups)
             pause = max(SAMPLE_SECONDS, PAUSE_RATIO * (loop.time() - began))
             await asyncio.sleep(min(pause, PAUSE_SECONDS_MAX))

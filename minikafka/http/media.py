@@ -30,7 +30,7 @@ _NAMES: dict[str, Media] = {
 }
 
 
-def media_of(content_type: str) -> Media:
+def parse_content_type(content_type: str) -> Media:
     """Return the format of a request body.
 
     Raises:
@@ -80,11 +80,13 @@ def encode(value: object, media: Media) -> bytes:
     """Return the body of a response; bytes have the form of `fields.Blob`."""
     if media == "msgpack":
         return msgspec.msgpack.encode(value)
-    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), default=bytes_in_json)
+    text = json.dumps(
+        value, ensure_ascii=False, separators=(",", ":"), default=encode_bytes_for_json
+    )
     return text.encode("utf-8") + b"\n"
 
 
-def bytes_in_json(value: object) -> object:
+def encode_bytes_for_json(value: object) -> object:
     """Return bytes as JSON: a string if they are UTF-8, otherwise {"base64": ...}."""
     if not isinstance(value, bytes):
         raise TypeError(f"JSON cannot represent {type(value).__name__}")

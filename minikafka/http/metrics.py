@@ -50,14 +50,14 @@ class Metrics:
     Args:
         state: of the brokers.
         groups: groups as in the response of `/v1/groups`.
-        answered: number of responses, by route and status.
+        response_counts: number of responses, by route and status.
     """
 
     def __init__(
         self,
         state: Overview,
         groups: Sequence[Mapping[str, Any]],
-        answered: Mapping[tuple[str, int], int],
+        response_counts: Mapping[tuple[str, int], int],
     ) -> None:
         self._lines: dict[str, list[str]] = {name: [] for name in METRICS}
         self._add("controller", {}, _broker_id_or_minus_one(state.controller))
@@ -70,7 +70,7 @@ class Metrics:
                 self._add("broker_fenced", label, int(broker.fenced))
         for group in groups:
             self._add_group(group)
-        for (route, status), count in sorted(answered.items()):
+        for (route, status), count in sorted(response_counts.items()):
             self._add("http_requests_total", {"route": route, "status": status}, count)
 
     def add_partition(self, partition: PartitionState, log_bytes: Mapping[int, int]) -> None:
@@ -96,7 +96,7 @@ class Metrics:
         labels = {"broker": broker, "user": rate.user, "client": rate.client_id}
         self._add(rate.metric, labels, round(rate.rate))
 
-    def parts(self) -> Iterator[bytes]:
+    def render_chunks(self) -> Iterator[bytes]:
         """Yield the text of all metrics in parts, once, so that the cluster can run in between.
 
         Each part frees its lines, because freeing all lines at once would take 20 milliseconds.

@@ -80,8 +80,8 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     return described
 
 
-def _blob_schema(kind: type) -> dict[str, Any]:
-    if kind is not Blob:
+def _blob_schema(value_type: type) -> dict[str, Any]:
+    if value_type is not Blob:
         raise NotImplementedError
     return {"$ref": _REFERENCE.format(name="Bytes")}
 
@@ -138,9 +138,9 @@ def _describe_content(schema: dict[str, Any]) -> dict[str, Any]:
 
 
 def _describe_parameter(
-    name: str, kind: Any, location: str, default: object = msgspec.NODEFAULT
+    name: str, value_type: Any, location: str, default: object = msgspec.NODEFAULT
 ) -> dict[str, Any]:
-    schema = msgspec.json.schema(kind)
+    schema = msgspec.json.schema(value_type)
     shown = {"name": name, "in": location, "required": default is msgspec.NODEFAULT}
     if "description" in schema:
         shown["description"] = schema.pop("description")

@@ -82,7 +82,7 @@ class PartitionReader:
             elif self.start >= self.end:
                 return False
             elif backward:
-                await self._fetch_before_end()
+                await self._fetch_previous_batches()
             else:
                 batches, self.start = await self._fetch(self.start)
                 self._batches += batches
@@ -95,7 +95,7 @@ class PartitionReader:
             if batch.record_count > _RECORDS_AT_ONCE or batch.size > _FETCH_BYTES:
                 await asyncio.sleep(0)
 
-    async def _fetch_before_end(self) -> None:
+    async def _fetch_previous_batches(self) -> None:
         """Fetch the batches before `end`. Kafka reads only forward, so begin a window earlier."""
         first = position = max(self.start, self.end - self._window)
         size = 0

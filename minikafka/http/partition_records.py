@@ -12,7 +12,7 @@ from minikafka.cluster.client.values import partition_for_key
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import NewRecordBody
 from minikafka.http.views import partitions_of
 
@@ -23,7 +23,7 @@ GRACE_SECONDS = 5.0
 _TIMEOUT_MS = 10_000
 
 
-async def append_records(call: Call) -> dict[str, Any]:
+async def append_records(call: ApiRequest) -> dict[str, Any]:
     """Append the records as one batch, with the given producer id, epoch and sequence."""
     given = call.given
     body = call.body
@@ -45,7 +45,7 @@ async def append_records(call: Call) -> dict[str, Any]:
     }
 
 
-async def append_record(call: Call) -> dict[str, Any]:
+async def append_record(call: ApiRequest) -> dict[str, Any]:
     """Append one record, encoded with its schemas, to the partition of its key or a given one."""
     body = call.body
     topic = call.given["topic"]
@@ -68,10 +68,10 @@ async def append_record(call: Call) -> dict[str, Any]:
 
 
 async def _await_produce_result(
-    acks: int, timeout_ms: int, sending: Awaitable[ProduceResult]
+    acks: int, timeout_ms: int, pending_produce: Awaitable[ProduceResult]
 ) -> ProduceResult:
     try:
-        return await _await_with_timeout(timeout_ms, sending)
+        return await _await_with_timeout(timeout_ms, pending_produce)
     except KafkaError as error:
         if acks != 0 or error.code != ErrorCode.NETWORK_EXCEPTION:
             raise
@@ -79,7 +79,7 @@ async def _await_produce_result(
         raise HttpError(CONFLICT, ErrorCode.NETWORK_EXCEPTION, message) from error
 
 
-async def read_records(call: Call) -> dict[str, Any]:
+async def read_records(call: ApiRequest) -> dict[str, Any]:
     """Fetch records from an offset on; wait if there are none yet."""
     given = call.given
     result = await _await_with_timeout(
@@ -118,7 +118,7 @@ def describe_record(record: Record | DecodedRecord) -> dict[str, Any]:
     }
 
 
-async def init_producer(call: Call) -> dict[str, Any]:
+async def init_producer(call: ApiRequest) -> dict[str, Any]:
     """Return a new producer id."""
     result = await call.cluster.client().init_producer_id()
     return {"producer_id": result.producer_id, "producer_epoch": result.producer_epoch}
@@ -134,7 +134,9 @@ async def _await_with_timeout(wait_ms: int, work: Awaitable[T]) -> T:
         raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from None
 
 
-def _record_from_body(given: NewRecordBody) -> Record:
-    headers = tuple((header.key, header.value) for header in given.headers)
+def _record_from_body(record_body: NewRecordBody) -> Record:
+    headers = tuple((header.key, header.value) for header in record_body.headers)
     # The broker sets topic, partition and offset.
-    return Record("", 0, 0, given.timestamp_ms, given.key, given.value, headers)
+    return Record(
+        "", 0, 0, record_body.timestamp_ms, record_body.key, record_body.value, headers
+    )

@@ -19,7 +19,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.partition_reader import PartitionReader
 from minikafka.http.partition_records import describe_record
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import OffsetRangeBody, SearchBody
 from minikafka.http.views import partitions_of
 
@@ -36,10 +36,10 @@ _STEP_RECORDS = 100
 """The brokers run after each step, which takes less than a millisecond."""
 
 
-async def search_records(call: Call) -> dict[str, Any]:
+async def search_records(call: ApiRequest) -> dict[str, Any]:
     """Return the next records that contain a text, and the offsets left to search."""
     search = _Search(call)
-    await search.open()
+    await search.open_partitions()
     await search.run()
     if search.unavailable and not search.spans:
         raise HttpError(
@@ -106,7 +106,7 @@ class _Search:
         unavailable: the reason for each partition that is left out.
     """
 
-    def __init__(self, call: Call) -> None:
+    def __init__(self, call: ApiRequest) -> None:
         self._call = call
         self._body: SearchBody = call.body
         self._backward = self._body.order == "newest"
@@ -118,7 +118,7 @@ class _Search:
         self.results: list[dict[str, Any]] = []
         self.searched = 0
 
-    async def open(self) -> None:
+    async def open_partitions(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
         body = self._body
         cluster = self._call.cluster
@@ -148,10 +148,10 @@ class _Search:
             await asyncio.sleep(0)
 
     async def _offsets_to_search(
-        self, reader: PartitionReader, given: OffsetRangeBody
+        self, reader: PartitionReader, requested_range: OffsetRangeBody
     ) -> tuple[int, int]:
         body = self._body
-        start, end = self.spans[given.partition] = await reader.offset_range()
+        start, end = self.spans[requested_range.partition] = await reader.offset_range()
         # Backward, the record at the given offset or time is the last one of the range.
         shift = 1 if self._backward else 0
         edge = None if body.offset is None else body.offset + shift
@@ -160,33 +160,37 @@ class _Search:
             edge = end if edge is None else edge
         if edge is not None:
             return (start, min(end, edge)) if self._backward else (max(start, edge), end)
-        given_end = end if given.end_offset is None else given.end_offset
-        return max(start, given.start_offset), min(end, given_end)
+        given_end = end if requested_range.end_offset is None else requested_range.end_offset
+        return max(start, requested_range.start_offset), min(end, given_end)
 
     @contextmanager
-    def _skip_partition_on_error(self, number: int) -> Iterator[None]:
+    def _skip_partition_on_error(self, partition_index: int) -> Iterator[None]:
         try:
             yield
         except KafkaError as error:
-            self.unavailable[number] = str(error)
-            self.remaining.pop(number, None)
+            self.unavailable[partition_index] = str(error)
+            self.remaining.pop(partition_index, None)
 
-    async def _queue_next_record(self, number: int) -> bool:
+    async def _queue_next_record(self, partition_index: int) -> bool:
         """Queue the next record of a partition; return False if it has none."""
-        reader = self._readers[number]
+        reader = self._readers[partition_index]
         if not reader.records:
-            with self._skip_partition_on_error(number):
+            with self._skip_partition_on_error(partition_index):
                 await reader.fill_buffer(backward=self._backward)
         if reader.records:
             sign = -1 if self._backward else 1
-            heapq.heappush(self._heads, (sign * reader.records[0].timestamp_ms, number))
+            heapq.heappush(
+                self._heads, (sign * reader.records[0].timestamp_ms, partition_index)
+            )
         return bool(reader.records)
 
-    async def _take_next_records(self, most: int) -> list[tuple[int, DecodedRecord, bool]]:
+    async def _take_next_records(
+        self, max_records: int
+    ) -> list[tuple[int, DecodedRecord, bool]]:
         """Return the next records, each with its partition and whether another one follows."""
         taken: list[tuple[int, DecodedRecord, bool]] = []
         size = 0
-        while self._heads and len(taken) < most and size < _DECODED_BYTES:
+        while self._heads and len(taken) < max_records and size < _DECODED_BYTES:
             _, number = heapq.heappop(self._heads)
             record = self._readers[number].records.popleft()
             taken.append((number, record, await self._queue_next_record(number)))
@@ -225,10 +229,12 @@ class _Search:
                 return
             await asyncio.sleep(0)
 
-    def _mark_searched(self, number: int, offset: int, *, has_more: bool) -> None:
+    def _mark_searched(self, partition_index: int, offset: int, *, has_more: bool) -> None:
         self.searched += 1
         if not has_more:
-            self.remaining.pop(number, None)
-        elif number in self.remaining:
-            start, end = self.remaining[number]
-            self.remaining[number] = (start, offset) if self._backward else (offset + 1, end)
+            self.remaining.pop(partition_index, None)
+        elif partition_index in self.remaining:
+            start, end = self.remaining[partition_index]
+            self.remaining[partition_index] = (
+                (start, offset) if self._backward else (offset + 1, end)
+            )

@@ -19,23 +19,25 @@ from minikafka.http.broker_fault_routes import FAULT_ROUTES, get_broker_actions
 from minikafka.http.feed import Listener
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
-from minikafka.http.routes import Call, Route
+from minikafka.http.routes import ApiRequest, Route
 
 _PARTITION = "/v1/topics/{topic}/partitions/{partition}/records"
 
 
-async def get_openapi(call: Call) -> dict[str, Any]:
+async def get_openapi(call: ApiRequest) -> dict[str, Any]:
     """Return the OpenAPI document."""
     return describe_api(call.server.routes)
 
 
-async def get_events(call: Call) -> Listener:
+async def get_events(call: ApiRequest) -> Listener:
     """Return a listener; the server sends its events as they arrive."""
     await call.server.feed.refresh()
     if call.server.feed.full:
         message = "too many clients receive events; close some, or retry later"
         raise HttpError(UNAVAILABLE, ErrorCode.THROTTLING_QUOTA_EXCEEDED, message)
-    return call.server.feed.listen(offsets=call.given["offsets"], past=call.given["past"])
+    return call.server.feed.listen(
+        offsets=call.given["offsets"], replay_past_events=call.given["past"]
+    )
 
 
 _READING = (

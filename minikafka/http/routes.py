@@ -1,4 +1,4 @@
-"""`Route`: the definition of one route; `Call`: the checked request that its handler gets.
+"""`Route`: the definition of one route; `ApiRequest`: the checked request that its handler gets.
 
 Routing, validation and the OpenAPI document all use the same definition.
 """
@@ -51,7 +51,7 @@ class Route:
         path: the path, with names of PATH_PARAMETERS in braces.
         name: name of the operation; generated clients use it.
         about: summary for the OpenAPI document.
-        handler: takes a `Call` and returns the value of the response.
+        handler: takes a `ApiRequest` and returns the value of the response.
         answer: type of a successful response; None if it has no fixed type.
         query: has a field for each parameter of the query.
         body: type of the body of a request; None if the route has no body.
@@ -63,7 +63,7 @@ class Route:
     path: str
     name: str
     about: str
-    handler: Callable[[Call], Awaitable[Any]]
+    handler: Callable[[ApiRequest], Awaitable[Any]]
     answer: Any = None
     status: int = 200
     kind: Kind = "data"
@@ -192,7 +192,7 @@ class ServerState:
 
 
 @dataclass(frozen=True)
-class Call:
+class ApiRequest:
     """One request whose parameters and body are valid.
 
     Args:

@@ -175,8 +175,8 @@ class HttpServer:
             self._state = ServerState(
                 self._cluster, Feed(self._cluster, self._limits.listeners), ROUTES
             )
-            self._state.feed.watch()
-            self._state.lag.watch(self._cluster)
+            self._state.feed.start_recording()
+            self._state.lag.start_recording(self._cluster)
             app = App(self._state, Admission(self._token, self._hosts), self._limits)
             self._server = ConnectionFactory(
                 app.handle, error_response, self._limits, read_only_paths=("/v1/waits/",)

@@ -16,7 +16,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import ask_broker
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 
 _APPLY_POLLS_MAX = 100
 _APPLY_POLL_S = 0.02
@@ -29,7 +29,7 @@ _SOURCES = {
 }
 
 
-async def get_configs(call: Call) -> dict[str, Any]:
+async def get_configs(call: ApiRequest) -> dict[str, Any]:
     """Return all configs of a topic or a broker, sorted by name."""
     admin, resource = _admin_and_config_resource(call)
     return {
@@ -46,7 +46,7 @@ async def get_configs(call: Call) -> dict[str, Any]:
     }
 
 
-async def change_configs(call: Call) -> dict[str, Any]:
+async def change_configs(call: ApiRequest) -> dict[str, Any]:
     """Set or remove configs of a topic or a broker; return all of its configs."""
     admin, resource = _admin_and_config_resource(call)
     before = await get_configs(call)
@@ -63,7 +63,7 @@ async def change_configs(call: Call) -> dict[str, Any]:
     return after
 
 
-async def get_acls(call: Call) -> dict[str, Any]:
+async def get_acls(call: ApiRequest) -> dict[str, Any]:
     """Return all ACLs."""
     everything = {
         "resource_type_filter": ResourceType.ANY,
@@ -98,12 +98,12 @@ async def get_acls(call: Call) -> dict[str, Any]:
     return {"authorizer": True, "acls": sorted(acls, key=lambda acl: tuple(acl.values()))}
 
 
-async def get_subjects(call: Call) -> dict[str, Any]:
+async def get_subjects(call: ApiRequest) -> dict[str, Any]:
     """Return the subjects of the registry."""
     return {"subjects": await call.server.schemas.subjects()}
 
 
-async def get_schema(call: Call) -> dict[str, Any]:
+async def get_schema(call: ApiRequest) -> dict[str, Any]:
     """Return a version of a subject."""
     schema = await call.server.schemas.version(call.given["subject"], call.given["version"])
     return {
@@ -116,7 +116,7 @@ async def get_schema(call: Call) -> dict[str, Any]:
     }
 
 
-def _admin_and_config_resource(call: Call) -> tuple[AdminClient, str | int]:
+def _admin_and_config_resource(call: ApiRequest) -> tuple[AdminClient, str | int]:
     """Return a client that asks only brokers that are up, and the topic or broker in the path."""
 
     async def send(broker: int | None, key: ApiKey, shape: Shape, _: int | None) -> Any:
@@ -133,16 +133,20 @@ def _admin_and_config_resource(call: Call) -> tuple[AdminClient, str | int]:
     return AdminClient(send), broker
 
 
-def _pick_running_broker(call: Call, only: int | None = None) -> int:
+def _pick_running_broker(call: ApiRequest, required_broker: int | None = None) -> int:
     """Return a broker that is up; the controller has the newest metadata."""
     state = call.cluster.overview(with_topics=False)
     up = [
         broker.id
         for broker in state.brokers
-        if broker.condition == "up" and only in (None, broker.id)
+        if broker.condition == "up" and required_broker in (None, broker.id)
     ]
     if not up:
-        problem = "no broker is up" if only is None else f"broker {only} is not up"
+        problem = (
+            "no broker is up"
+            if required_broker is None
+            else f"broker {required_broker} is not up"
+        )
         message = f"{problem}; restart or resume it"
         raise HttpError(UNAVAILABLE, ErrorCode.BROKER_NOT_AVAILABLE, message)
     return state.controller if state.controller in up else up[0]

@@ -13,15 +13,15 @@ from minikafka.cluster.internals import brokers_of, registry_of
 from minikafka.cluster.overview import Overview, TopicState, partition_states
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.http.coordinator_queries import groups_of, transactions_of
+from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions
 from minikafka.http.metrics import Metrics
-from minikafka.http.routes import Call
+from minikafka.http.routes import ApiRequest
 
 _PARTITIONS_AT_ONCE = 20
 """The number of partitions that a metrics response reads in one step of about a millisecond."""
 
 
-async def get_cluster(call: Call) -> dict[str, Any]:
+async def get_cluster(call: ApiRequest) -> dict[str, Any]:
     """Return the cluster's id, controller, brokers and counts of partitions."""
     state = call.cluster.overview()
     partitions = [
@@ -44,12 +44,12 @@ async def get_cluster(call: Call) -> dict[str, Any]:
     }
 
 
-async def get_brokers(call: Call) -> dict[str, Any]:
+async def get_brokers(call: ApiRequest) -> dict[str, Any]:
     """Return all brokers."""
     return {"brokers": _describe_brokers(call.cluster.overview())}
 
 
-async def get_broker(call: Call) -> dict[str, Any]:
+async def get_broker(call: ApiRequest) -> dict[str, Any]:
     """Return one broker."""
     wanted = call.given["broker"]
     for shape in _describe_brokers(call.cluster.overview()):
@@ -58,7 +58,7 @@ async def get_broker(call: Call) -> dict[str, Any]:
     raise unknown_broker(wanted, call.cluster.brokers)
 
 
-async def get_topics(call: Call) -> dict[str, Any]:
+async def get_topics(call: ApiRequest) -> dict[str, Any]:
     """Return the topics, with or without internal ones."""
     state = _require_metadata(call.cluster.overview())
     return {
@@ -78,7 +78,7 @@ async def get_topics(call: Call) -> dict[str, Any]:
     }
 
 
-async def get_topic(call: Call) -> dict[str, Any]:
+async def get_topic(call: ApiRequest) -> dict[str, Any]:
     """Return one topic, with its partitions and their replicas."""
     name = call.given["topic"]
     topic = _require_metadata(call.cluster.overview()).topics.get(name)
@@ -88,26 +88,26 @@ async def get_topic(call: Call) -> dict[str, Any]:
     return describe_topic(topic)
 
 
-async def get_groups(call: Call) -> dict[str, Any]:
+async def get_groups(call: ApiRequest) -> dict[str, Any]:
     """Return the groups of all kinds, with members, committed offsets and lag."""
-    groups, unanswered = await groups_of(call.cluster)
+    groups, unanswered = await fetch_all_groups(call.cluster)
     return {"groups": groups, "unanswered": unanswered}
 
 
-async def get_lag(call: Call) -> dict[str, Any]:
+async def get_lag(call: ApiRequest) -> dict[str, Any]:
     """Return the lag of each group over time."""
     return {"groups": call.server.lag.groups()}
 
 
-async def get_transactions(call: Call) -> dict[str, Any]:
+async def get_transactions(call: ApiRequest) -> dict[str, Any]:
     """Return the transactional ids with their state at the coordinator."""
-    transactions, unanswered = await transactions_of(call.cluster)
+    transactions, unanswered = await fetch_all_transactions(call.cluster)
     return {"transactions": transactions, "unanswered": unanswered}
 
 
-async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
+async def get_metrics(call: ApiRequest) -> tuple[str, list[bytes]]:
     """Return the content type and the text for Prometheus, in parts."""
-    groups, _ = await groups_of(call.cluster, members=False)
+    groups, _ = await fetch_all_groups(call.cluster, members=False)
     cluster = call.cluster
     metrics = Metrics(cluster.overview(with_topics=False), groups, call.server.answered)
     brokers = brokers_of(cluster)
@@ -120,21 +120,21 @@ async def get_metrics(call: Call) -> tuple[str, list[bytes]]:
         if done % _PARTITIONS_AT_ONCE == 0:
             await asyncio.sleep(0)
     parts = []
-    for part in metrics.parts():
+    for part in metrics.render_chunks():
         parts.append(part)
         await asyncio.sleep(0)
     return "text/plain; version=0.0.4; charset=utf-8", parts
 
 
-def partitions_of(cluster: AsyncCluster, topic: str, only: int | None) -> list[int]:
-    """Return the numbers of a topic's partitions, or `only`.
+def partitions_of(cluster: AsyncCluster, topic: str, only_partition: int | None) -> list[int]:
+    """Return the numbers of a topic's partitions, or `only_partition`.
 
     Raises:
         KafkaError: there is no such topic or partition, or no broker is running.
     """
-    cluster.leader(topic, only or 0)
-    if only is not None:
-        return [only]
+    cluster.leader(topic, only_partition or 0)
+    if only_partition is not None:
+        return [only_partition]
     numbers: list[int] = []
     with suppress(KafkaError):  # an overview would read the partitions of all topics
         for number in count():

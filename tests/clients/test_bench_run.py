@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from minikafka import Cluster
-from minikafka.bench.clients.client_configs import key_partitions
+from minikafka.bench.clients.client_configs import partition_for_each_key
 from minikafka.bench.experiment import ProducerPlan
 from minikafka.cli import bench, main
 from tests.support.dask_cluster import local_dask
@@ -319,7 +319,7 @@ def test_keys_go_where_the_partitioner_of_the_library_puts_them(client):
         producer.close()
         placed = {each.key: each.partition for each in cluster.records("orders")}
     plan = ProducerPlan("orders", client=client, keys=len(keys))
-    assert [placed[key] for key in keys] == key_partitions(plan, 7)
+    assert [placed[key] for key in keys] == partition_for_each_key(plan, 7)
 
 
 def test_terminal_shows_the_figures_of_groups_and_titles_as_text(run, capsys, monkeypatch):

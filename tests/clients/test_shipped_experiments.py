@@ -5,7 +5,7 @@ import json
 import pytest
 
 from minikafka.cli import main
-from minikafka.cli.bench_built_in import built_in_files
+from minikafka.cli.bench_built_in import built_in_experiment_files
 from tests.house.tree import ROOT
 
 pytest.importorskip("aiokafka")
@@ -13,7 +13,9 @@ pytest.importorskip("confluent_kafka")
 pytestmark = [pytest.mark.client, pytest.mark.long]
 
 EXAMPLES = ROOT / "examples" / "experiments"
-FILES = built_in_files() | {file.stem: file for file in sorted(EXAMPLES.glob("*.toml"))}
+FILES = built_in_experiment_files() | {
+    file.stem: file for file in sorted(EXAMPLES.glob("*.toml"))
+}
 ON_SOCKETS = {
     "batching",
     "rebalance",
@@ -55,7 +57,7 @@ def test_throttle_determines_how_long_a_move_takes(tmp_path):
     assert fast_s < 3
 
 
-@pytest.mark.parametrize("name", sorted(built_in_files().keys() - ON_SOCKETS))
+@pytest.mark.parametrize("name", sorted(built_in_experiment_files().keys() - ON_SOCKETS))
 def test_built_in_command_runs_in_virtual_time(tmp_path, name):
     assert len(run(tmp_path, name, "--virtual", "--rate=10")) > 1
 

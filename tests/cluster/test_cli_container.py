@@ -93,7 +93,9 @@ def test_single_node_without_a_volume_is_in_memory(
     monkeypatch.setattr(os, "environ", variables)
     monkeypatch.setattr(os.path, "ismount", lambda _: False)
     seen: list[UpOptions] = []
-    container.container_up(UpOptions(), lambda options: seen.append(options) or 0)
+    container.start_from_container_environment(
+        UpOptions(), lambda options: seen.append(options) or 0
+    )
     assert seen == [UpOptions(host=host, config=config, from_env=True)]
 
 
@@ -129,7 +131,7 @@ def test_container_with_a_volume_runs_as_a_cluster_or_a_single_node(
         "minikafka.cli.broker_command.broker", lambda typed: ("broker", typed.data)
     )
     with nullcontext() if runs else pytest.raises(UsageFailed, match="or an empty volume"):
-        found = container.container_up(
+        found = container.start_from_container_environment(
             UpOptions(topics=topics), lambda given: ("up", given.data)
         )
         assert found == (runs, str(data))

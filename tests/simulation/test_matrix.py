@@ -6,13 +6,13 @@ import json
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import chosen_cells, run_cell
+from minikafka.bench.matrix.all_tables import run_cell, select_matrix_cells
 from minikafka.cli.matrix_command import matrix
 
 
 def letters(settings: str, fault: str, seed: int = 0) -> str:
     """Return the outcome of one run."""
-    report = run_cell(chosen_cells([settings], [fault])[0], seed)
+    report = run_cell(select_matrix_cells([settings], [fault])[0], seed)
     assert report.ok, report.text
     return "".join(sorted(json.loads(report.text)["examples"]))
 
@@ -39,7 +39,9 @@ def test_matrix_outcome_of_a_fault_depends_on_the_settings(
 
 def test_story_follows_the_record_with_the_worst_outcome() -> None:
     """It has the record's acknowledgement and its fate, among the other steps in order of time."""
-    outcome = json.loads(run_cell(chosen_cells(["acks=1"], ["leader-power-loss"])[0], 0).text)
+    outcome = json.loads(
+        run_cell(select_matrix_cells(["acks=1"], ["leader-power-loss"])[0], 0).text
+    )
     name, (times, texts) = outcome["examples"]["L"], zip(*outcome["story"], strict=True)
     assert list(times) == sorted(times)
     assert any(f"a broker reports that it has written {name} at offset" in t for t in texts)
@@ -47,7 +49,7 @@ def test_story_follows_the_record_with_the_worst_outcome() -> None:
 
 
 def test_matrix_cell_is_reproducible_from_its_seed() -> None:
-    [cell, *_] = chosen_cells(["acks=1"], ["leader-cut-off"])
+    [cell, *_] = select_matrix_cells(["acks=1"], ["leader-cut-off"])
     assert run_cell(cell, 3).text == run_cell(cell, 3).text
 
 

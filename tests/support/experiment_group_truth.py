@@ -14,7 +14,7 @@ from aiokafka.consumer.fetcher import OffsetResetStrategy
 from aiokafka.consumer.group_coordinator import GroupCoordinator
 from aiokafka.consumer.subscription_state import TopicPartitionState
 
-from minikafka.bench.clients.client_configs import starts_at_end
+from minikafka.bench.clients.client_configs import resets_offset_to_latest
 from minikafka.bench.clients.handles import SimulatedClient
 from minikafka.core.wire.versions import ApiKey
 
@@ -147,7 +147,7 @@ class GroupTruth:
                 "retention": any(offset < start for _, _, start in resets)
                 or commit <= offset < starts[place],
                 "latest": any(how == OffsetResetStrategy.LATEST for how, _, _ in resets)
-                or (starts_at_end(plan) and not has_offset),
+                or (resets_offset_to_latest(plan) and not has_offset),
                 "auto-commit": plan.commit.startswith("auto")
                 and any(at > offset for _, at in self.commits[place])
                 and any(

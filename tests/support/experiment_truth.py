@@ -15,9 +15,9 @@ from unittest import mock
 from aiokafka import AIOKafkaProducer
 
 from minikafka.bench.clients import consuming
-from minikafka.bench.clients.client_configs import acks_of, starts_at_end
+from minikafka.bench.clients.client_configs import acks_of, resets_offset_to_latest
 from minikafka.bench.file.sweep import read_sweep
-from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.row_run import run_virtually
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.wire.versions import ApiKey
@@ -68,8 +68,8 @@ class Truth:
         send, commit = AIOKafkaProducer.send, AIOKafkaProducer.commit_transaction
         process, runs, begin = (
             consuming.ConsumingMember._process,
-            consuming._to_processed_runs,
-            ClusterWatch.mark_load_start,
+            consuming._build_processed_range_events,
+            ClusterMonitor.mark_load_start,
         )
         open_records, members = defaultdict(list), {}
 
@@ -110,8 +110,8 @@ class Truth:
             (AIOKafkaProducer, "send", spied_send),
             (AIOKafkaProducer, "commit_transaction", spied_commit),
             (consuming.ConsumingMember, "_process", spied_process),
-            (consuming, "_to_processed_runs", spied_runs),
-            (ClusterWatch, "mark_load_start", spied_begin),
+            (consuming, "_build_processed_range_events", spied_runs),
+            (ClusterMonitor, "mark_load_start", spied_begin),
         ):
             stack.enter_context(mock.patch.object(owner, name, spy))
 
@@ -269,7 +269,7 @@ class Truth:
             position = self.commits.get((plan.group, *place))
             end = self.models[place].true_watermark
             if position is None or not starts[place] <= position <= end:
-                position = end if starts_at_end(plan) else starts[place]
+                position = end if resets_offset_to_latest(plan) else starts[place]
             if offset >= position:
                 ahead.add(record)
         rest = stored - set(processed)

@@ -111,7 +111,9 @@ def check_setting(plan: ClientPlan, name: str) -> None:
         raise ValueError(f"{plan.client} has no setting {name!r}{did_you_mean(name, known)}")
 
 
-def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> dict[str, Any]:
+def build_client_config(
+    plan: ClientPlan, name: str, *, of_writer: bool = False
+) -> dict[str, Any]:
     """Return the arguments of a client with the id `name`, without its address and login.
 
     Args:
@@ -140,43 +142,43 @@ def library_config(plan: ClientPlan, name: str, *, of_writer: bool = False) -> d
     return {key.replace(".", "_"): value for key, value in config.items()}
 
 
-def setting_of(plan: ClientPlan, name: str, default: Any = None) -> Any:
+def client_setting_value(plan: ClientPlan, name: str, default: Any = None) -> Any:
     """Return the value that the file gives a setting, by Kafka's name."""
     values = (value for key, value in plan.config.items() if _to_dotted_name(key) == name)
     value = next(values, default)
     return None if value is None else _convert_value("confluent-kafka", name, value)
 
 
-def starts_at_end(plan: ConsumerPlan) -> bool:
+def resets_offset_to_latest(plan: ConsumerPlan) -> bool:
     """Return True if a member without a valid offset skips the stored records."""
-    return setting_of(plan, "auto.offset.reset") in ("latest", "largest", "end")
+    return client_setting_value(plan, "auto.offset.reset") in ("latest", "largest", "end")
 
 
 def reads_committed(plan: ConsumerPlan) -> bool:
     """Return True if a member waits for the end of each transaction, as librdkafka does by default."""
     default = "read_committed" if plan.client == "confluent-kafka" else None
-    return bool(setting_of(plan, "isolation.level", default) == "read_committed")
+    return bool(client_setting_value(plan, "isolation.level", default) == "read_committed")
 
 
 def is_transactional(plan: ClientPlan) -> bool:
     """Return True if a producer writes its records in transactions, or a consumer its results."""
     if isinstance(plan, ConsumerPlan):
-        return None not in (plan.writes_to, setting_of(plan, "transactional.id"))
+        return None not in (plan.writes_to, client_setting_value(plan, "transactional.id"))
     return isinstance(plan, ProducerPlan) and plan.transaction_records is not None
 
 
 def is_idempotent(plan: ProducerPlan) -> bool:
     """Return True if the brokers discard the producer's retries of a stored batch."""
     default = plan.client == "kafka-python" and _kafka_python_default("enable_idempotence")
-    is_set = setting_of(plan, "enable.idempotence", default and acks_of(plan) == -1)
+    is_set = client_setting_value(plan, "enable.idempotence", default and acks_of(plan) == -1)
     return is_transactional(plan) or bool(is_set)
 
 
-def key_partitions(plan: ProducerPlan, partitions: int) -> list[int]:
+def partition_for_each_key(plan: ProducerPlan, partitions: int) -> list[int]:
     """Return the partition that the client's partitioner chooses for each key of `keys`."""
     keys = [b"key-%d" % number for number in range(plan.keys or 0)]
     default = "consistent" if plan.client == "confluent-kafka" else "murmur2"
-    name = str(setting_of(plan, "partitioner", default)).removesuffix("_random")
+    name = str(client_setting_value(plan, "partitioner", default)).removesuffix("_random")
     if name not in (default, "murmur2"):
         raise ValueError(f"keys needs the client's default partitioner or murmur2, not {name}")
     if name == "consistent":
@@ -191,7 +193,9 @@ def acks_of(plan: ProducerPlan) -> int:
         default = _kafka_python_default("acks")
     elif plan.client == "aiokafka" and not is_idempotent(plan):
         default = 1
-    acks = setting_of(plan, "acks", setting_of(plan, "request.required.acks", default))
+    acks = client_setting_value(
+        plan, "acks", client_setting_value(plan, "request.required.acks", default)
+    )
     return -1 if acks == "all" else int(acks)
 
 

@@ -17,7 +17,7 @@ from typing import Any
 
 from msgspec import json
 
-from minikafka.bench.clients.client_configs import library_config
+from minikafka.bench.clients.client_configs import build_client_config
 from minikafka.bench.clients.consuming import ConsumingMember
 from minikafka.bench.clients.events import ClientControl, ClientEvent, ClientFailure, ClientTask
 from minikafka.bench.clients.producing import ScheduledProducer
@@ -31,11 +31,11 @@ async def run_client(task: ClientTask, control: ClientControl) -> None:
     assert plan is not None
     try:
         access = _connection_settings(task, plan.client)
-        config = access | library_config(plan, task.name)
+        config = access | build_client_config(plan, task.name)
         if task.consumer is None:
             await ScheduledProducer(task, config, control).run()
         else:
-            writer_config = access | library_config(plan, task.name, of_writer=True)
+            writer_config = access | build_client_config(plan, task.name, of_writer=True)
             await ConsumingMember(task.consumer, config, writer_config, control).run()
     except Exception as error:  # noqa: BLE001 - each library has errors of its own
         control.report([ClientFailure(f"{plan.client}: {error or type(error)}", is_fatal=True)])
@@ -55,7 +55,7 @@ def _write_events(events: list[ClientEvent]) -> None:
     sys.stdout.buffer.flush()
 
 
-def _read_times_from_stdin(control: ClientControl) -> None:
+def _read_load_times_from_stdin(control: ClientControl) -> None:
     for line in sys.stdin.buffer:
         control.zero_s, control.end_s = json.decode(line)
     os._exit(1)
@@ -64,7 +64,7 @@ def _read_times_from_stdin(control: ClientControl) -> None:
 async def _main() -> None:
     task = json.decode(sys.stdin.buffer.readline(), type=ClientTask)
     control = ClientControl(_write_events, time.process_time)
-    threading.Thread(target=_read_times_from_stdin, args=(control,), daemon=True).start()
+    threading.Thread(target=_read_load_times_from_stdin, args=(control,), daemon=True).start()
     await run_client(task, control)
     os._exit(0)  # the threads and tasks of a library may wait for brokers that are down
 

@@ -5,7 +5,11 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from minikafka.bench.clients.client_configs import CommitPolicy, is_transactional, setting_of
+from minikafka.bench.clients.client_configs import (
+    CommitPolicy,
+    client_setting_value,
+    is_transactional,
+)
 from minikafka.bench.clients.events import (
     ClientControl,
     ClientEvent,
@@ -43,8 +47,8 @@ class ConsumingMember:
         self._config = config
         self._control = control
         self._commits = CommitPolicy.parse(plan.commit)
-        self._batch_size = setting_of(plan, "max.poll.records")
-        self._batch_limit_s = setting_of(plan, "max.poll.interval.ms", 300_000) / 1000
+        self._batch_size = client_setting_value(plan, "max.poll.records")
+        self._batch_limit_s = client_setting_value(plan, "max.poll.interval.ms", 300_000) / 1000
         self._is_transactional = is_transactional(plan)
         self._writer = None
         if plan.writes_to is not None:
@@ -74,7 +78,7 @@ class ConsumingMember:
                 control.report_error(error)
                 await asyncio.sleep(_RETRY_S)
         if self._uncommitted:
-            await self._commit(waits=True)
+            await self._commit(synchronous=True)
         await self._reader.close()
 
     async def _subscribe(self) -> None:
@@ -97,13 +101,13 @@ class ConsumingMember:
             await self._process(records[:count])
             del records[:count]
             if every and self._uncommitted == every:
-                await self._commit(waits=self._commits.waits)
+                await self._commit(synchronous=self._commits.waits)
             if control.now_s() > overdue_s:
                 control.report([Overdue()])
                 overdue_s = float("inf")
         # An open transaction would hold up the readers of the results until more records arrive.
         if self._uncommitted and (not every or (is_idle and self._is_transactional)):
-            await self._commit(waits=True)
+            await self._commit(synchronous=True)
 
     def _max_records_per_step(self) -> int:
         """Return how many records the member can process before it has to wait or commit."""
@@ -114,7 +118,9 @@ class ConsumingMember:
     async def _process(self, records: Polled) -> None:
         if self._plan.work_ms:
             await asyncio.sleep(self._plan.work_ms / 1000)
-        self._control.report(_to_processed_runs(records, max(0.0, self._control.now_s())))
+        self._control.report(
+            _build_processed_range_events(records, max(0.0, self._control.now_s()))
+        )
         if self._writer is not None:
             for partition, _, producer, number in records:
                 key = b"bench-%d-%d" % (producer, number)
@@ -124,7 +130,7 @@ class ConsumingMember:
         )
         self._uncommitted += len(records)
 
-    async def _commit(self, *, waits: bool) -> None:
+    async def _commit(self, *, synchronous: bool) -> None:
         """Wait for the results, and then commit the offsets unless the client does that itself."""
         self._uncommitted = 0
         if self._writer is not None:
@@ -134,12 +140,12 @@ class ConsumingMember:
                 self._must_rewind = True
         if self._commits.every and not (self._is_transactional or self._must_rewind):
             try:
-                await self._reader.commit(waits=waits)
+                await self._reader.commit(synchronous=synchronous)
             except Exception as failure:  # noqa: BLE001 - the next owner repeats these records
                 self._control.report_error(failure)
 
 
-def _to_processed_runs(records: Polled, at_s: float) -> list[ClientEvent]:
+def _build_processed_range_events(records: Polled, at_s: float) -> list[ClientEvent]:
     events: list[ClientEvent] = []
     runs: dict[int, ProcessedRun] = {}
     for partition, offset, producer, number in records:

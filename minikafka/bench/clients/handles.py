@@ -27,7 +27,7 @@ class BenchProcess(ChildProcess):
 
     start_error = ExperimentFailed
 
-    def set_times(self, zero_s: float, end_s: float) -> None:
+    def set_load_start_and_end(self, load_start_s: float, end_s: float) -> None:
         """Do nothing: a command has no schedule."""
 
 
@@ -46,14 +46,16 @@ class LibraryProcess(BenchProcess):
         await super().start()
         self.write(json.encode(self._task))
 
-    def set_times(self, zero_s: float, end_s: float) -> None:
+    def set_load_start_and_end(self, load_start_s: float, end_s: float) -> None:
         """Send the start and end time of the load to the process."""
-        self._zero_s = zero_s
-        self.write(json.encode([zero_s, min(end_s, sys.float_info.max)]))
+        self._zero_s = load_start_s
+        self.write(json.encode([load_start_s, min(end_s, sys.float_info.max)]))
 
     def ask_to_end(self) -> None:
         """Ask the client to shut down, by setting its end time to now."""
-        self.set_times(self._zero_s, asyncio.get_running_loop().time() - self._zero_s)
+        self.set_load_start_and_end(
+            self._zero_s, asyncio.get_running_loop().time() - self._zero_s
+        )
 
     def _on_output_line(self, _: int, line: str) -> None:
         with suppress(DecodeError):  # a kill cuts a line, and a library may print
@@ -79,9 +81,9 @@ class SimulatedClient:
             self._host.restart()
         self._work = self._host.spawn(run_client(self._task, self._control))
 
-    def set_times(self, zero_s: float, end_s: float) -> None:
+    def set_load_start_and_end(self, load_start_s: float, end_s: float) -> None:
         """Set the start and end time of the load."""
-        self._control.zero_s = zero_s
+        self._control.zero_s = load_start_s
         self._control.end_s = end_s
 
     def ask_to_end(self) -> None:

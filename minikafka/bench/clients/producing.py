@@ -79,11 +79,13 @@ class ScheduledProducer:
         while control.zero_s is None:
             await sender.wait(0.01)
         if self._task.is_restart:
-            self._sent = self._reported = self._done = schedule.count_due(control.now_s())
+            self._sent = self._reported = self._done = schedule.count_records_due(
+                control.now_s()
+            )
         cpu_s = control.cpu_s()
         reported_s = 0.0
         while (now_s := self._time() - control.zero_s) < control.end_s + FLUSH_S:
-            due = schedule.count_due(min(now_s, control.end_s))
+            due = schedule.count_records_due(min(now_s, control.end_s))
             if now_s >= control.end_s and self._sent >= due:
                 await sender.commit()
                 if self._done >= self._sent:
@@ -97,7 +99,7 @@ class ScheduledProducer:
                 await sender.wait(0)
             else:
                 self._is_held |= due > self._sent
-                rest_s = schedule.time_s(self._sent) - now_s
+                rest_s = schedule.planned_send_time_s(self._sent) - now_s
                 is_over = rest_s < 0 and due <= self._sent
                 await sender.wait(_REPORT_S if is_over else min(max(rest_s, 0.001), _REPORT_S))
         self._report_progress()
@@ -105,8 +107,8 @@ class ScheduledProducer:
         control.report([ProducerStatus(self._late, self._late_max_s, cpu)])
         await sender.close()
 
-    async def _send(self, count: int, now_s: float, zero_s: float) -> None:
-        late_s = now_s - self._schedule.time_s(self._sent)
+    async def _send(self, count: int, now_s: float, load_start_s: float) -> None:
+        late_s = now_s - self._schedule.planned_send_time_s(self._sent)
         if late_s < LATE_S:
             self._is_held = False
         elif not self._is_held:
@@ -132,12 +134,12 @@ class ScheduledProducer:
                 await send(partition, number, b"key-%d" % (index % keys), filled, headers)
         overdue.cancel()
         # The client blocked, for example on a full buffer. The backlog is the cluster's.
-        self._is_held |= self._time() - zero_s - now_s > LATE_S
+        self._is_held |= self._time() - load_start_s - now_s > LATE_S
 
     def _on_delivery(
-        self, partition: int, number: int, offset: int | None, error: object
+        self, partition: int, record_number: int, offset: int | None, error: object
     ) -> None:
-        self._deliveries.append((partition, number, offset, error, self._time()))
+        self._deliveries.append((partition, record_number, offset, error, self._time()))
         if self._reports_at_once:
             self._report_progress()
 
@@ -146,10 +148,10 @@ class ScheduledProducer:
             sent = range(self._reported, self._sent)
             self._reported = sent.stop
             events: list[ClientEvent] = [SentRun(sent.start, len(sent))] if sent else []
-            if events := events + self._drain_acked_runs():
+            if events := events + self._drain_acked_range_events():
                 self._control.report(events)
 
-    def _drain_acked_runs(self) -> list[ClientEvent]:
+    def _drain_acked_range_events(self) -> list[ClientEvent]:
         events: list[ClientEvent] = []
         runs: dict[int, AckedRun] = {}
         count = len(self._deliveries)

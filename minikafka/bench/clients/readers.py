@@ -42,12 +42,14 @@ class GroupReader:
         """Let the next commit include these offsets."""
         self._positions |= positions
 
-    async def commit(self, *, waits: bool) -> None:
+    async def commit(self, *, synchronous: bool) -> None:
         """Commit the offsets of the processed records."""
-        has_room = waits or self._unanswered < UNANSWERED_MAX
-        if has_room and (offsets := self._to_client_offsets(self._pop_owned_positions())):
-            self._unanswered += not waits
-            await self._commit(offsets, waits)
+        has_room = synchronous or self._unanswered < UNANSWERED_MAX
+        if has_room and (
+            offsets := self._to_client_offsets(self._pop_offsets_of_assigned_partitions())
+        ):
+            self._unanswered += not synchronous
+            await self._commit(offsets, synchronous)
 
     def transaction_offsets(self) -> tuple[object, ...]:
         """Return the arguments of `send_offsets_to_transaction` for the processed records."""
@@ -60,7 +62,7 @@ class GroupReader:
         """Leave the group."""
         self._consumer.close()
 
-    def _pop_owned_positions(self) -> dict[int, int]:
+    def _pop_offsets_of_assigned_partitions(self) -> dict[int, int]:
         positions = self._positions
         self._positions = {}
         return {number: at for number, at in positions.items() if number in self._partitions}
@@ -89,7 +91,7 @@ class GroupReader:
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         raise NotImplementedError
 
-    async def _commit(self, offsets: Any, waits: bool) -> None:
+    async def _commit(self, offsets: Any, synchronous: bool) -> None:
         raise NotImplementedError
 
     def _group_metadata(self) -> Any:
@@ -134,7 +136,7 @@ class _Confluent(GroupReader):
         if (
             is_manual
             and self._config["enable.auto.commit"]
-            and (taken := self._pop_owned_positions())
+            and (taken := self._pop_offsets_of_assigned_partitions())
         ):
             self._consumer.store_offsets(offsets=self._to_client_offsets(taken))
 
@@ -143,8 +145,8 @@ class _Confluent(GroupReader):
 
         return [TopicPartition(self._topic, *position) for position in positions.items()]
 
-    async def _commit(self, offsets: Any, waits: bool) -> None:
-        self._consumer.commit(offsets=offsets, asynchronous=not waits)
+    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+        self._consumer.commit(offsets=offsets, asynchronous=not synchronous)
 
     def _group_metadata(self) -> Any:
         return self._consumer.consumer_group_metadata()
@@ -175,8 +177,8 @@ class _KafkaPython(GroupReader):
             for number, offset in positions.items()
         }
 
-    async def _commit(self, offsets: Any, waits: bool) -> None:
-        if waits:
+    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+        if synchronous:
             self._consumer.commit(offsets)
         else:
             self._consumer.commit_async(offsets, self._on_commit_response)
@@ -208,8 +210,8 @@ class _Aiokafka(GroupReader):
 
         return {TopicPartition(self._topic, number): at for number, at in positions.items()}
 
-    async def _commit(self, offsets: Any, waits: bool) -> None:
-        if waits:
+    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+        if synchronous:
             await self._consumer.commit(offsets)
         else:
             task = asyncio.create_task(self._consumer.commit(offsets))

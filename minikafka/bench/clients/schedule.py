@@ -12,7 +12,11 @@ class SendSchedule:
     """Records at equal intervals, to the partitions of the plan in turn.
 
     >>> schedule = SendSchedule(ProducerPlan("orders", rate=10, partitions=[0, 0, 1]))
-    >>> schedule.count_due(0.25), schedule.partition_and_number(4), schedule.planned_s(0, 3)
+    >>> (
+    ...     schedule.count_records_due(0.25),
+    ...     schedule.partition_and_number(4),
+    ...     schedule.planned_s(0, 3),
+    ... )
     (3, (0, 3), 0.4)
     """
 
@@ -32,11 +36,11 @@ class SendSchedule:
         """The partitions that get records."""
         return list(self._turns)
 
-    def count_due(self, now_s: float) -> int:
+    def count_records_due(self, now_s: float) -> int:
         """Return the number of records that are planned before a time."""
         return max(0, math.ceil((min(now_s, self._stop_s) - self._start_s) * self.rate))
 
-    def time_s(self, index: int) -> float:
+    def planned_send_time_s(self, index: int) -> float:
         """Return the planned time of a record, counted over all partitions."""
         return self._start_s + index / self.rate
 
@@ -46,17 +50,17 @@ class SendSchedule:
         partition, rank = self._slots[turn]
         return partition, rounds * len(self._turns[partition]) + rank
 
-    def count_in_partition(self, partition: int, index: int) -> int:
+    def count_earlier_records_in_partition(self, partition: int, index: int) -> int:
         """Return how many records a partition gets before a record of the whole schedule."""
         rounds, turn = divmod(index, len(self._slots))
         turns = self._turns[partition]
         return rounds * len(turns) + bisect_left(turns, turn)
 
-    def planned_s(self, partition: int, number: int) -> float:
+    def planned_s(self, partition: int, record_number: int) -> float:
         """Return the planned time of a record, by its number in its partition."""
         turns = self._turns[partition]
-        rounds, rank = divmod(number, len(turns))
-        return self.time_s(rounds * len(self._slots) + turns[rank])
+        rounds, rank = divmod(record_number, len(turns))
+        return self.planned_send_time_s(rounds * len(self._slots) + turns[rank])
 
     def interval_s(self, partition: int) -> float:
         """Return the mean time between two records of a partition."""

@@ -38,7 +38,12 @@ class RecordSender:
         raise NotImplementedError
 
     async def send(
-        self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
+        self,
+        partition: int,
+        record_number: int,
+        key: bytes,
+        value: bytes,
+        headers: _Headers = None,
     ) -> None:
         """Give a record to the client. This waits only if the client does."""
         raise NotImplementedError
@@ -69,17 +74,28 @@ class _Confluent(RecordSender):
         if is_transactional(self._plan):
             self._producer.init_transactions()
 
-    def _on_delivery_report(self, error: Any, message: Any, number: int | None = None) -> None:
-        number = int(message.key().rpartition(b"-")[2]) if number is None else number
-        self._on_delivery(message.partition(), number, message.offset(), error and error.str())
+    def _on_delivery_report(
+        self, error: Any, message: Any, record_number: int | None = None
+    ) -> None:
+        record_number = (
+            int(message.key().rpartition(b"-")[2]) if record_number is None else record_number
+        )
+        self._on_delivery(
+            message.partition(), record_number, message.offset(), error and error.str()
+        )
 
     async def send(
-        self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
+        self,
+        partition: int,
+        record_number: int,
+        key: bytes,
+        value: bytes,
+        headers: _Headers = None,
     ) -> None:
         # A delivery report has the key of its record, but not the headers.
         more = headers and {
             "headers": headers,
-            "on_delivery": partial(self._on_delivery_report, number=number),
+            "on_delivery": partial(self._on_delivery_report, record_number=record_number),
         }
         while True:
             try:
@@ -88,7 +104,7 @@ class _Confluent(RecordSender):
                 self._producer.poll(0.05)
                 continue
             except Exception as error:  # noqa: BLE001 - for example a record that is too large
-                self._on_delivery(partition, number, None, error)
+                self._on_delivery(partition, record_number, None, error)
             return
 
     async def wait(self, seconds: float) -> None:
@@ -108,15 +124,20 @@ class _KafkaPython(RecordSender):
             self._producer.init_transactions()
 
     async def send(
-        self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
+        self,
+        partition: int,
+        record_number: int,
+        key: bytes,
+        value: bytes,
+        headers: _Headers = None,
     ) -> None:
-        failed = partial(self._on_delivery, partition, number, None)
+        failed = partial(self._on_delivery, partition, record_number, None)
         try:
             future = self._producer.send(self._topic, value, key, headers, partition)
         except Exception as error:  # noqa: BLE001 - the report shows it
             return failed(error)
         future.add_callback(
-            lambda result: self._on_delivery(partition, number, result.offset, None)
+            lambda result: self._on_delivery(partition, record_number, result.offset, None)
         )
         future.add_errback(failed)
         return None
@@ -134,26 +155,35 @@ class _Aiokafka(RecordSender):
         await self._producer.partitions_for(self._topic)
 
     async def send(
-        self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
+        self,
+        partition: int,
+        record_number: int,
+        key: bytes,
+        value: bytes,
+        headers: _Headers = None,
     ) -> None:
         try:
             future = await self._producer.send(
                 self._topic, value, key, partition, None, headers
             )
         except Exception as error:  # noqa: BLE001 - the report shows it
-            self._on_delivery(partition, number, None, error)
+            self._on_delivery(partition, record_number, None, error)
             if type(error).__name__ == "KafkaError" and not is_transactional(self._plan):
                 # A reset connection with acks=0 ends the client's sender task.
                 await self.close()
                 with suppress(Exception):  # the next record tries again
                     await self.start()
         else:
-            future.add_done_callback(partial(self._on_send_done, partition, number))
+            future.add_done_callback(partial(self._on_send_done, partition, record_number))
 
-    def _on_send_done(self, partition: int, number: int, future: asyncio.Future[Any]) -> None:
+    def _on_send_done(
+        self, partition: int, record_number: int, future: asyncio.Future[Any]
+    ) -> None:
         error = "cancelled" if future.cancelled() else future.exception()
         result = None if error else future.result()
-        self._on_delivery(partition, number, None if result is None else result.offset, error)
+        self._on_delivery(
+            partition, record_number, None if result is None else result.offset, error
+        )
 
     async def close(self) -> None:
         with suppress(Exception):
@@ -195,17 +225,22 @@ class BatchWriter(RecordSender):
         await self._producer.start()
 
     async def send(
-        self, partition: int, number: int, key: bytes, value: bytes, headers: _Headers = None
+        self,
+        partition: int,
+        record_number: int,
+        key: bytes,
+        value: bytes,
+        headers: _Headers = None,
     ) -> None:
         """Add a record to the batch, and commit a transaction that is full."""
-        self._batch.append((partition, number))
+        self._batch.append((partition, record_number))
         try:
             if self._producer is None:
                 await self.start()
             if len(self._batch) == 1 and is_transactional(self._plan):
                 await self._producer.call("begin_transaction")
             if self._error is None:
-                await self._producer.send(partition, number, key, value, headers)
+                await self._producer.send(partition, record_number, key, value, headers)
         except Exception as error:  # noqa: BLE001 - each library has errors of its own
             self._error = error
         if len(self._batch) == getattr(self._plan, "transaction_records", None):

@@ -9,8 +9,8 @@ from minikafka.bench.clients.client_configs import (
     CommitPolicy,
     check_installed,
     check_setting,
-    key_partitions,
     member_names,
+    partition_for_each_key,
 )
 from minikafka.bench.experiment import (
     ClientPlan,
@@ -18,7 +18,7 @@ from minikafka.bench.experiment import (
     Experiment,
     ProducerPlan,
 )
-from minikafka.bench.figures import check_figure, parse_bounds
+from minikafka.bench.figures import check_metric_is_measured, parse_bounds
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
@@ -60,11 +60,11 @@ def check_experiment(
         raise BadValue(("warm_up",), "warm_up must be shorter than seconds")
     for title, figure in experiment.figures.items():
         with attribute_errors_to(("figures", title)):
-            check_figure(figure, experiment)
+            check_metric_is_measured(figure, experiment)
     for figure, bound in experiment.expect.items():
         with attribute_errors_to(("expect", figure)):
             parse_bounds(bound)
-            check_figure(figure, experiment)
+            check_metric_is_measured(figure, experiment)
 
 
 def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
@@ -150,7 +150,7 @@ def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -
             policy = experiment.topics[plan.topic].config.get("cleanup.policy", policy)
             if "compact" in str(policy):
                 raise ValueError("a compacted record would count as lost: remove keys")
-            plan.partitions = key_partitions(plan, count)
+            plan.partitions = partition_for_each_key(plan, count)
     plan.partitions = plan.partitions or list(range(count))
 
 
@@ -184,8 +184,8 @@ def _check_consumer(plan: ConsumerPlan, path: KeyPath) -> None:
         CommitPolicy.parse(plan.commit)
 
 
-def _add_unique_client_ids(names: list[str], more: list[str], path: KeyPath) -> None:
-    for name in more:
+def _add_unique_client_ids(names: list[str], new_ids: list[str], path: KeyPath) -> None:
+    for name in new_ids:
         if name in names:
             raise BadValue(path, f'two clients have the id {name!r}: add a line name = "…"')
         names.append(name)

@@ -191,11 +191,15 @@ class _FaultChecker:
         return [self._parse_broker(item, path, path[-1] == "to", may_be_each) for item in items]
 
     def _parse_broker(
-        self, given: Any, path: KeyPath, is_one: bool, may_be_each: bool
+        self, broker_spec: Any, path: KeyPath, is_one: bool, may_be_each: bool
     ) -> int | str:
-        value = self._aliases.get(given, given) if isinstance(given, str) else given
-        if value is not given:
-            path = ("aliases", given)
+        value = (
+            self._aliases.get(broker_spec, broker_spec)
+            if isinstance(broker_spec, str)
+            else broker_spec
+        )
+        if value is not broker_spec:
+            path = ("aliases", broker_spec)
         text = str(value).strip()
         cluster = self._experiment.cluster
         if text.isdecimal() and text.isascii():

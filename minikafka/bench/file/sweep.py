@@ -45,10 +45,14 @@ class SweepRow(Struct):
     experiment: Experiment
 
 
-def parse_set_value(text: str) -> Any:
+def parse_override_value(text: str) -> Any:
     """Return the value of `--set`: a value of TOML, or else the text.
 
-    >>> parse_set_value("5"), parse_set_value("all"), parse_set_value('[1, "all"]')
+    >>> (
+    ...     parse_override_value("5"),
+    ...     parse_override_value("all"),
+    ...     parse_override_value('[1, "all"]'),
+    ... )
     (5, 'all', [1, 'all'])
     """
     try:
@@ -71,16 +75,16 @@ def read_sweep(
     if len(text) > FILE_CHARACTERS_MAX:
         raise ValueError(f"{file} has more than {FILE_CHARACTERS_MAX:,} characters: shorten it")
     try:
-        tables = _Tables(tomllib.loads(text), {})
+        tables = _ExperimentToml(tomllib.loads(text), {})
     except (tomllib.TOMLDecodeError, RecursionError) as error:
         raise ValueError(f"{file} is not valid TOML: {error}") from None
-    with tables.locate_errors(text, file):
+    with tables.add_location_to_errors(text, file):
         sweep = tables.resolve_sweep(changes)
     rows = []
     for values in product(*sweep.values()):
         settings = dict(zip(sweep, values, strict=True))
-        row = _Tables(deepcopy(tables.data), dict(tables.origins))
-        with row.locate_errors(text, file):
+        row = _ExperimentToml(deepcopy(tables.data), dict(tables.origins))
+        with row.add_location_to_errors(text, file):
             for key, value in settings.items():
                 row.apply_override(key, value, row.origins.get(("sweep", key), ("sweep", key)))
             for key, value in changes.items():  # they also win over a choice
@@ -92,13 +96,13 @@ def read_sweep(
             try:
                 check_experiment(experiment, aliases, is_virtual=is_virtual)
             except NeedsAiokafka as mistake:
-                fix = _advise_on_client(text, file, changes, experiment)
+                fix = _suggest_aiokafka_options(text, file, changes, experiment)
                 raise BadValue(mistake.path, f"{mistake}: {fix}") from None
         rows.append(SweepRow(settings, experiment))
     return rows
 
 
-def _advise_on_client(
+def _suggest_aiokafka_options(
     text: str, file: Path, changes: Mapping[str, Any], experiment: Experiment
 ) -> str:
     """Return the options that switch a file to aiokafka, but only if all its rows accept them."""
@@ -114,7 +118,7 @@ def _advise_on_client(
     return "run without --virtual, because this experiment does not work with aiokafka"
 
 
-class _Tables:
+class _ExperimentToml:
     """The tables of a file, and the origin of each value that was changed."""
 
     def __init__(self, data: dict[str, Any], origins: dict[KeyPath, _Origin]) -> None:
@@ -124,7 +128,7 @@ class _Tables:
         }
 
     @contextmanager
-    def locate_errors(self, text: str, file: Path) -> Iterator[None]:
+    def add_location_to_errors(self, text: str, file: Path) -> Iterator[None]:
         """Turn a `BadValue` into a ValueError with its line or option."""
         try:
             yield
@@ -218,14 +222,14 @@ class _Tables:
         inner = table.setdefault(key, [] if key in _LISTS and not path else {})
         entries: list[tuple[Any, Sequence[str]]] = []
         if not path and (key in _LISTS or key == "topics"):
-            entries = _select_entries(key, inner, rest)
+            entries = _select_entries_by_key_path(key, inner, rest)
         for entry_key, remaining in entries:
             self._set_nested_value(inner[entry_key], (key, entry_key), remaining, value, origin)
         if not entries:
             self._set_nested_value(inner, (*path, key), rest, value, origin)
 
 
-def _select_entries(
+def _select_entries_by_key_path(
     name: str, entries: Any, keys: Sequence[str]
 ) -> list[tuple[Any, Sequence[str]]]:
     """Return the entries that a key means, and its rest: one by name or number, or else all."""

@@ -64,15 +64,15 @@ def attribute_errors_to(path: KeyPath) -> Iterator[None]:
         raise BadValue(path, str(error)) from None
 
 
-def spelling_hint(given: object, known: Iterable[str]) -> str:
+def spelling_hint(unknown_word: object, known_words: Iterable[str]) -> str:
     """Return the end of a message: the nearest known word, or else all of them.
 
     >>> spelling_hint("rat", ["rate", "topic"]), spelling_hint("x", ["rate", "topic"])
     ('; did you mean rate?', '; use rate or topic')
     """
-    words = list(known)
+    words = list(known_words)
     choice = f"; use {format_list(words, 'or')}" if 0 < len(words) <= _LISTED_MAX else ""
-    return did_you_mean(given, words) or choice
+    return did_you_mean(unknown_word, words) or choice
 
 
 def find_key_line(text: str, path: KeyPath) -> int | None:
@@ -92,14 +92,16 @@ def find_key_line(text: str, path: KeyPath) -> int | None:
         except tomllib.TOMLDecodeError:
             return 0, {}
 
-    def key_depth_at_line(count: int) -> int:
+    def count_path_keys_defined_by_line(count: int) -> int:
         whole = (parse_first_lines(line) for line in range(count, len(lines) + 1))
         return _count_existing_keys(next(data for length, data in whole if length), path)
 
-    deepest = key_depth_at_line(len(lines))
+    deepest = count_path_keys_defined_by_line(len(lines))
     if not deepest:
         return None
-    first = 1 + bisect_left(range(1, len(lines) + 1), deepest, key=key_depth_at_line)
+    first = 1 + bisect_left(
+        range(1, len(lines) + 1), deepest, key=count_path_keys_defined_by_line
+    )
     last = next(line for line in range(first, len(lines) + 1) if parse_first_lines(line)[0])
     key = re.compile(rf"(?<![\w.]){re.escape(str(path[deepest - 1]))}\W?\s*=", re.IGNORECASE)
     return next((line for line in range(first, last + 1) if key.search(lines[line - 1])), first)
@@ -150,7 +152,7 @@ def parse_experiment(data: Mapping[str, Any]) -> Experiment:
     """Return the experiment of a file's tables; raise `BadValue`."""
     parts = ("cluster", "topics", "producers", "consumers", "faults")
     simple = {key: value for key, value in data.items() if key not in (*parts, *_OUTSIDE)}
-    experiment = _parse_struct(Experiment, simple, (), hidden=("folder",), others=_OUTSIDE)
+    experiment = _parse_struct(Experiment, simple, (), hidden_keys=("folder",), others=_OUTSIDE)
     experiment.cluster = _parse_struct(ClusterPlan, data.get("cluster", {}), ("cluster",))
     for name, topic in require_table(data.get("topics", {}), ("topics",)).items():
         experiment.topics[name] = _parse_struct(TopicPlan, topic, ("topics", name))
@@ -170,15 +172,15 @@ def parse_experiment(data: Mapping[str, Any]) -> Experiment:
         }
         if normalize_word(entry.get("do")) == "drop_idle":
             own.pop("after", None)  # its method has an argument of this name
-        step = _parse_struct(FaultStep, own, path, hidden=("arguments",))
+        step = _parse_struct(FaultStep, own, path, hidden_keys=("arguments",))
         step.arguments = {key: value for key, value in entry.items() if key not in own}
         experiment.faults.append(step)
     return experiment
 
 
-def convert_value(value: Any, kind: Any, path: KeyPath) -> Any:
+def convert_value(value: Any, target_type: Any, path: KeyPath) -> Any:
     """Return a value in the type of its key; raise `BadValue`."""
-    info = inspect.type_info(kind)
+    info = inspect.type_info(target_type)
     types = info.types if isinstance(info, inspect.UnionType) else (info,)
     words = [
         str(w)
@@ -191,7 +193,7 @@ def convert_value(value: Any, kind: Any, path: KeyPath) -> Any:
             (word for word in words if normalize_word(word) == normalize_word(value)), value
         )
     try:
-        return msgspec.convert(value, kind, strict=False)
+        return msgspec.convert(value, target_type, strict=False)
     except msgspec.ValidationError:
         if words:
             message = f"{path[-1]} cannot be {value!r}{spelling_hint(value, words)}"
@@ -223,13 +225,17 @@ def _check_client_keys(entry: dict[str, Any], path: KeyPath) -> dict[str, Any]:
 
 
 def _parse_struct(
-    kind: type[S],
+    target_type: type[S],
     data: object,
     path: KeyPath,
-    hidden: Iterable[str] = (),
+    hidden_keys: Iterable[str] = (),
     others: Iterable[str] = (),
 ) -> S:
-    fields = {field.name: field for field in structs.fields(kind) if field.name not in hidden}
+    fields = {
+        field.name: field
+        for field in structs.fields(target_type)
+        if field.name not in hidden_keys
+    }
     values = {}
     for key, value in require_table(data, path).items():
         field = fields.get(normalize_word(key))
@@ -251,12 +257,12 @@ def _parse_struct(
     for field in fields.values():
         if field.required and field.name not in values:
             raise BadValue(path, f'this entry of {path[0]} needs a line {field.name} = "…"')
-    return kind(**values)
+    return target_type(**values)
 
 
-def _coerce_number_to_text(value: object, kind: object) -> object:
+def _coerce_number_to_text(value: object, target_type: object) -> object:
     """Let a number stand for its text, as in `env = { PORT = 80 }`."""
-    return str(value) if kind is str and type(value) in (int, float) else value
+    return str(value) if target_type is str and type(value) in (int, float) else value
 
 
 def _describe_type(info: inspect.Type) -> str:

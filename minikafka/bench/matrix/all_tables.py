@@ -44,7 +44,7 @@ def cell_of(key: tuple[str, str]) -> Cell:
     return next(cell for cell in all_cells() if cell.key == key)
 
 
-def chosen_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[Cell]:
+def select_matrix_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -> list[Cell]:
     """Return the cells of some rows and columns; of all if none are given.
 
     Args:

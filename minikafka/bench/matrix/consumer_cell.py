@@ -49,7 +49,7 @@ _QUIET_S = 5.0
 _DONE_S = 30.0
 
 
-class _Billing(CellRun):
+class _BillingScenario(CellRun):
     """An application that reads orders and writes an invoice for each; all its processes.
 
     Attributes:
@@ -82,7 +82,9 @@ class _Billing(CellRun):
                 host.program = None
                 host.crash()
         invoices = [order_number(record.value) for record in simulation.records(INVOICES)]
-        self.outcome.count_orders(numbers, invoices, "LD")  # their order does not matter
+        self.outcome.count_delivery_anomalies(
+            numbers, invoices, "LD"
+        )  # their order does not matter
         for letter, name in self.outcome.examples.items():
             self.add_step(f"{name} has {'no' if letter == 'L' else 'more than one'} invoice")
 
@@ -101,7 +103,7 @@ class _Billing(CellRun):
 class _Process:
     """One process of the application."""
 
-    def __init__(self, billing: _Billing, name: str) -> None:
+    def __init__(self, billing: _BillingScenario, name: str) -> None:
         self._billing = billing
         self._name = name
         self._consumer: Any
@@ -236,7 +238,7 @@ _ROWS = (
 )
 
 
-async def _kill_consumer(billing: _Billing) -> None:
+async def _kill_consumer(billing: _BillingScenario) -> None:
     host = billing.start("billing")
     await billing.wait_for_some_orders()
     billing.add_step("the application is killed, and started again")
@@ -245,7 +247,7 @@ async def _kill_consumer(billing: _Billing) -> None:
     host.restart()
 
 
-async def _pause_consumer(billing: _Billing) -> None:
+async def _pause_consumer(billing: _BillingScenario) -> None:
     host = billing.start("billing")
     await billing.wait_for_some_orders()
     billing.add_step(
@@ -275,7 +277,7 @@ CONSUMERS = MatrixTable(
     "Consumers",
     _ROWS,
     _FAULTS,
-    _Billing,
+    _BillingScenario,
     {"brokers": 1, "config": CONFIG},
     lambda row, fault: _REASONS.get(row.name, ""),
 )

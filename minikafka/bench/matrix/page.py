@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from minikafka.bench.matrix.results import CellResult, letters_with_seeds
+from minikafka.bench.matrix.results import CellResult, format_outcomes_with_first_seed
 from minikafka.bench.matrix.table import MatrixTable, Row
 
 _BEGIN = """\
@@ -82,7 +82,7 @@ def results_grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[st
     rows: dict[str, dict[str, str]] = {}
     for result in results:
         cells = rows.setdefault(result.cell.row.title, {})
-        cells[result.cell.column.name] = letters_with_seeds(result)
+        cells[result.cell.column.name] = format_outcomes_with_first_seed(result)
     return (
         ["settings", *(name.replace("-", " ") for name in columns)],
         [[title, *(cells.get(name, "") for name in columns)] for title, cells in rows.items()],
@@ -160,7 +160,7 @@ def _describe_shared_settings(group: Sequence[Row], rows: Sequence[Row]) -> str 
         if all(item in row.settings.items() for row in group)
     ]
     if count_matching_rows(shared) != len(group):
-        return _describe_by_one_setting(group, rows)
+        return _describe_rows_by_distinguishing_setting(group, rows)
     for item in reversed(shared):
         fewer = [other for other in shared if other != item]
         if count_matching_rows(fewer) == len(group):
@@ -168,7 +168,9 @@ def _describe_shared_settings(group: Sequence[Row], rows: Sequence[Row]) -> str 
     return ", ".join(f"`{key}={value}`" for key, value in shared) or "all"
 
 
-def _describe_by_one_setting(group: Sequence[Row], rows: Sequence[Row]) -> str | None:
+def _describe_rows_by_distinguishing_setting(
+    group: Sequence[Row], rows: Sequence[Row]
+) -> str | None:
     """Return the values of one setting that only the rows of a group have, or None."""
     for key in group[0].settings:
         values = dict.fromkeys(row.settings[key] for row in group)

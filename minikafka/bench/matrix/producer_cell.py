@@ -143,7 +143,7 @@ class ProducerRun(CellRun):
         outcome = self.outcome
         records = self.simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")
         stored = [order_number(record.value) for record in records]
-        outcome.count_orders(self._producer.written, stored, "LDR")
+        outcome.count_delivery_anomalies(self._producer.written, stored, "LDR")
         if name := next(filter(None, map(outcome.examples.get, LETTERS)), None):
             value = name.encode()
             outcome.story += self._producer.stories[order_number(value)]

@@ -50,12 +50,12 @@ class CellResult:
             self.counts[letter] = self.counts.get(letter, 0) + 1
 
     @property
-    def letters(self) -> str:
+    def outcome_codes(self) -> str:
         """The letters that some run shows, worst first."""
         return "".join(letter for letter in LETTERS if letter in self.first_seeds)
 
     @property
-    def missing_letters(self) -> str:
+    def missing_outcome_codes(self) -> str:
         """The letters that must appear in some run and have not."""
         return "".join(
             letter for letter in self.cell.required if letter not in self.first_seeds
@@ -77,7 +77,7 @@ class CellResult:
         ]
         problems += [
             f"{name}: no run shows that {PHRASES[letter]}, and some must ({_format_run_count(self.runs)})"
-            for letter in self.missing_letters
+            for letter in self.missing_outcome_codes
         ]
         return problems
 
@@ -92,14 +92,14 @@ class CellResult:
                     "runs": self.counts[letter],
                     "first_seed": self.first_seeds[letter],
                 }
-                for letter in self.letters
+                for letter in self.outcome_codes
             },
             "problems": self.problems(),
         }
 
 
-def results_text(results: Iterable[CellResult]) -> str:
-    """Return results as JSON, a line for each cell, for `results_from_text`."""
+def results_to_json(results: Iterable[CellResult]) -> str:
+    """Return results as JSON, a line for each cell, for `results_from_json`."""
     lines = [
         json.dumps([*result.cell.key, result.runs, result.first_seeds, result.counts])
         for result in results
@@ -107,21 +107,21 @@ def results_text(results: Iterable[CellResult]) -> str:
     return "[\n" + ",\n".join(lines) + "\n]\n"
 
 
-def results_from_text(text: str) -> list[CellResult]:
-    """Return the results that `results_text` has written."""
+def results_from_json(text: str) -> list[CellResult]:
+    """Return the results that `results_to_json` has written."""
     return [
         CellResult(cell_of((row, column)), runs, first_seeds, counts)
         for row, column, runs, first_seeds, counts in json.loads(text)
     ]
 
 
-def letters_with_seeds(result: CellResult) -> str:
+def format_outcomes_with_first_seed(result: CellResult) -> str:
     """Return e.g. `L₀ D₂`: the letters, each with the first seed that shows it."""
     if not result.runs:
         return "?"
     labels = [
         letter + str(result.first_seeds[letter]).translate(_SUBSCRIPTS)
-        for letter in result.letters
+        for letter in result.outcome_codes
     ]
     return " ".join(labels) or "–"
 
@@ -131,11 +131,11 @@ def summarize_cell(result: CellResult) -> str:
     title = result.cell.row.title
     column = result.cell.column.title
     begin = f"{title}. {column}:"
-    if not result.letters:
+    if not result.outcome_codes:
         return f"{begin} nothing is lost, duplicated or reordered in {_format_run_count(result.runs)}."
     shown = [
         f"{PHRASES[letter]} (in {result.counts[letter]} of {_format_run_count(result.runs)})"
-        for letter in result.letters
+        for letter in result.outcome_codes
     ]
     return f"{begin} {format_list(shown)}."
 

@@ -87,7 +87,7 @@ class RetryingProducer:
         self,
         bootstrap: list[tuple[str, int]],
         topic: str,
-        draws: Random,
+        rng: Random,
         *,
         acks: int,
         producer_id: int,
@@ -97,7 +97,7 @@ class RetryingProducer:
         self.stories: dict[int, list[tuple[float, str]]] = defaultdict(list)
         self._bootstrap = bootstrap
         self._topic = topic
-        self._draws = draws
+        self._draws = rng
         self._acks = acks
         self._producer_id = producer_id
         self._epoch = 0
@@ -117,9 +117,9 @@ class RetryingProducer:
         """True if every record has a result."""
         return not self._queue and not self._in_flight
 
-    def produce(self, number: int) -> None:
+    def produce(self, record_number: int) -> None:
         """Add a record to the queue."""
-        self._queue.append(_Batch(number))
+        self._queue.append(_Batch(record_number))
         self._ready.set()
 
     async def run(self) -> None:

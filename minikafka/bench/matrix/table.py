@@ -87,13 +87,13 @@ class CellOutcome:
         self.examples.setdefault(letter, record)
         self.counts[letter] = self.counts.get(letter, 0) + 1
 
-    def count_orders(
-        self, promised: Iterable[int], stored: Sequence[int], letters: str
+    def count_delivery_anomalies(
+        self, expected_orders: Iterable[int], stored: Sequence[int], letters: str
     ) -> None:
         """Count lost, duplicated and reordered records with the ledger of experiments.
 
         Args:
-            promised: the numbers of the records that must be in the log.
+            expected_orders: the numbers of the records that must be in the log.
             stored: the numbers in the log, in the order of their offsets.
             letters: the outcomes that matter.
         """
@@ -103,7 +103,10 @@ class CellOutcome:
             log.add([(offset, 0, number)])
             if log.reordered[0] > len(reordered):
                 reordered.append(number)
-        lost = NumberRanges(range(number, number + 1) for number in promised) - log.numbers[0]
+        lost = (
+            NumberRanges(range(number, number + 1) for number in expected_orders)
+            - log.numbers[0]
+        )
         numbers = {"L": chain(*lost), "D": chain(*log.copies[0]), "R": iter(reordered)}
         for letter in letters:
             for number in numbers[letter]:

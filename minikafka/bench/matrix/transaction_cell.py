@@ -32,7 +32,7 @@ _DECISION_S = 0.01
 _READABLE_S = 20.0
 
 
-class _Bank(CellRun):
+class _BankTransferScenario(CellRun):
     """An application that writes a debit and a credit in each transaction.
 
     Attributes:
@@ -104,7 +104,7 @@ class _Bank(CellRun):
         await self.credit(producer, name)
         return await self.end_transaction(producer, name, committed=True)
 
-    async def continue_aborted(self, producer: OwnProducer, name: str) -> None:
+    async def try_to_finish_aborted_transaction(self, producer: OwnProducer, name: str) -> None:
         """Try to complete a transaction that the coordinator must have aborted."""
         self.decisions[name] = False
         with suppress(KafkaError):
@@ -123,7 +123,7 @@ def _has_no_open_transaction(simulation: Simulation) -> bool:
     )
 
 
-async def _repeat_commit_request(bank: _Bank) -> None:
+async def _repeat_commit_request(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
     request = await bank.transfer(producer)
     name = await bank.debit(producer)
@@ -135,7 +135,7 @@ async def _repeat_commit_request(bank: _Bank) -> None:
     await producer.close()
 
 
-async def _kill_coordinator(bank: _Bank) -> None:
+async def _kill_coordinator(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
     await bank.transfer(producer)
     coordinator = bank.simulation.cluster.leader(TRANSACTIONS_TOPIC, 0)
@@ -148,7 +148,7 @@ async def _kill_coordinator(bank: _Bank) -> None:
     await producer.close()
 
 
-async def _kill_producer(bank: _Bank) -> None:
+async def _kill_producer(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
@@ -160,25 +160,25 @@ async def _kill_producer(bank: _Bank) -> None:
     await successor.close()
 
 
-async def _fence_producer(bank: _Bank) -> None:
+async def _fence_producer(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"another producer with the same transactional.id starts during {name}")
     successor = await bank.start_producer()
-    await bank.continue_aborted(producer, name)
+    await bank.try_to_finish_aborted_transaction(producer, name)
     await bank.transfer(successor)
     await successor.close()
     await producer.close()
 
 
-async def _let_transaction_time_out(bank: _Bank) -> None:
+async def _let_transaction_time_out(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
     await bank.transfer(producer)
     name = await bank.debit(producer)
     bank.add_step(f"the producer stands still during {name}, for longer than its timeout")
     await asyncio.sleep(2 * _TIMEOUT_MS / 1000)
-    await bank.continue_aborted(producer, name)
+    await bank.try_to_finish_aborted_transaction(producer, name)
     await producer.close()
     successor = await bank.start_producer()
     await bank.transfer(successor)
@@ -223,5 +223,5 @@ _ROWS = (
     _make_row(2, "read_uncommitted", "T . T T T"),
 )
 TRANSACTIONS = MatrixTable(
-    "Transactions", _ROWS, _FAULTS, _Bank, {"brokers": 3, "config": CONFIG}
+    "Transactions", _ROWS, _FAULTS, _BankTransferScenario, {"brokers": 3, "config": CONFIG}
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from minikafka.bench.figures import figure_of
+from minikafka.bench.figures import metric_value
 from minikafka.bench.report.labels import (
     row_names,
     shared_settings_text,
@@ -14,7 +14,7 @@ from minikafka.bench.report.labels import (
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
 from minikafka.harness.axes import linear_axis, number_text
-from minikafka.harness.page import DRAWING_STYLE, Markup, element, in_light_colours
+from minikafka.harness.page import DRAWING_STYLE, Markup, element, inline_light_theme_colours
 
 _WIDTH = 960
 _MARGIN = 24
@@ -55,7 +55,7 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
     rows = results.rows
     names = row_names(results.rows)
     texts = [row.figures[figure] for row in rows]
-    numbers = [float(figure_of(row, path) or 0) for row in rows]
+    numbers = [float(metric_value(row, path) or 0) for row in rows]
     is_whole = all(number.is_integer() for number in numbers)
     left = min(max([0.0, *map(text_width, names)]), _NAMES_MAX) + 12
     length = _INNER - left - _VALUES
@@ -63,7 +63,7 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
     axis = linear_axis(max([0.0, *numbers]), int(length // 70), 1 if is_whole else 0.001)
     parts = []
     for tick in axis.ticks:
-        x = left + axis.share(tick) * length
+        x = left + axis.fraction_along_axis(tick) * length
         parts += [
             element("line", "grid", x1=x, x2=x, y1=0, y2=bottom + 4),
             element(
@@ -72,7 +72,7 @@ def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
         ]
     for index, row in enumerate(rows):
         top = index * _ROW + 5
-        width = max(axis.share(numbers[index]) * length, 1.0)
+        width = max(axis.fraction_along_axis(numbers[index]) * length, 1.0)
         bar = (
             element("title", "", f"{names[index]}. {row.sentence}"),
             element("text", "", truncate_to_width(names[index], _NAMES_MAX), x=0, y=top + 16),
@@ -99,7 +99,7 @@ def _render_svg(title: str, subtitle: str, height: int, parts: Sequence[Markup])
         "svg",
         "",
         element("title", "", title),
-        element("style", "", in_light_colours(DRAWING_STYLE + STYLE)),
+        element("style", "", inline_light_theme_colours(DRAWING_STYLE + STYLE)),
         element("rect", "paper", width=_WIDTH, height=height),
         element("text", "title", truncate_to_width(title, _INNER * 0.75), x=_MARGIN, y=26),
         element("text", "quiet", truncate_to_width(subtitle, _INNER), x=_MARGIN, y=44),

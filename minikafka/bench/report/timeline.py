@@ -132,8 +132,10 @@ def _text_element(kind: str, text: str, anchor: str, x: float, y: float) -> Mark
     return element("text", kind, text, text_anchor=anchor, x=x, y=y)
 
 
-def _is_interval_free(left: float, right: float, taken: Sequence[tuple[float, float]]) -> bool:
-    return all(right <= start or end <= left for start, end in taken)
+def _is_interval_free(
+    left: float, right: float, occupied_intervals: Sequence[tuple[float, float]]
+) -> bool:
+    return all(right <= start or end <= left for start, end in occupied_intervals)
 
 
 class Timeline:
@@ -209,7 +211,7 @@ class Timeline:
             ("replicas", "Replicas in the smallest ISR", self._isr, sizes, 48),
         ]
         shapes, top = self._draw_lanes(
-            row, "harms", "Harmed records", self._affected_record_lanes(row), self._top
+            row, "harms", "Harmed records", self._bars_for_affected_records(row), self._top
         )
         for kind, title, axis, curves, height in panels:
             if axis is None:
@@ -220,11 +222,11 @@ class Timeline:
             top += height + _FOOT
             if axis is self._rate:
                 pauses, top = self._draw_lanes(
-                    row, "pauses", "Longest pauses", self._pause_lanes(row), top
+                    row, "pauses", "Longest pauses", self._bars_for_pauses(row), top
                 )
                 more = f", without {self._omitted_lanes:,} more" if self._omitted_lanes else ""
                 leaders, top = self._draw_lanes(
-                    row, "leaders", f"Leaders{more}", self._leader_lanes(row), top
+                    row, "leaders", f"Leaders{more}", self._bars_for_leader_terms(row), top
                 )
                 shapes += [*pauses, *leaders]
         return join_markup(
@@ -232,7 +234,7 @@ class Timeline:
         ), top
 
     def _time_to_x(self, at_s: float) -> float:
-        return _LEFT + self._time.share(at_s) * (self._right - _LEFT)
+        return _LEFT + self._time.fraction_along_axis(at_s) * (self._right - _LEFT)
 
     def _lay_out_fault_labels(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
         """Yield the name of each fault that finds room, and its line."""
@@ -299,7 +301,9 @@ class Timeline:
         self, row: ExperimentRow, axis: Axis, curves: Sequence[Curve], top: int, height: int
     ) -> Iterator[Markup]:
         yield from self._draw_axis_and_faults(row, top, height)
-        levels = {tick: top + height * (1 - axis.share(tick)) for tick in axis.ticks}
+        levels = {
+            tick: top + height * (1 - axis.fraction_along_axis(tick)) for tick in axis.ticks
+        }
         lines = "".join(f"M{_LEFT - 4} {y:.1f}H{self._right}" for y in levels.values())
         yield element("path", "grid", d=lines)
         for tick, y in levels.items():
@@ -307,7 +311,9 @@ class Timeline:
             yield element("text", "tick level", text, x=_LEFT - 8, y=y + 4, text_anchor="end")
         for kind, _, values in reversed(curves):
             heights = [
-                None if value is None else round(top + height * (1 - axis.share(value)))
+                None
+                if value is None
+                else round(top + height * (1 - axis.fraction_along_axis(value)))
                 for value in _fill_short_gaps(values, round(_GAP_S / row.series.step_s))
             ]
             yield element(
@@ -360,7 +366,9 @@ class Timeline:
             path.append(f"H{round(self._time_to_x(len(heights) * step_s))}")
         return "".join(path)
 
-    def _affected_record_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
+    def _bars_for_affected_records(
+        self, row: ExperimentRow
+    ) -> Iterator[tuple[str, list[_Bar]]]:
         for kind, group in self._harms:
             by = f" by {group}" if group else ""
             colour = "gone" if kind in ("lost", "skipped") else "doubt"
@@ -371,7 +379,7 @@ class Timeline:
             ]
             yield kind, bars
 
-    def _pause_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
+    def _bars_for_pauses(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for group, kind in ((None, "writes"), *self._groups.items()):
             own = [(s, seconds_text(s.to_s - s.from_s)) for s in row.stalls if s.group == group]
             bars = [
@@ -380,7 +388,7 @@ class Timeline:
             ]
             yield group or "writes", bars
 
-    def _leader_lanes(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
+    def _bars_for_leader_terms(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for of in self._leader_lane_names:
             changes = groupby(
                 (change for change in row.roles if change.of == of),

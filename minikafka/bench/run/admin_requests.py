@@ -9,7 +9,7 @@ from functools import partial
 
 from minikafka.bench.experiment import ExperimentFailed, TopicPlan
 from minikafka.bench.fault_kinds import SetConfig
-from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePartition
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.single_requests import RemoteClient
@@ -35,7 +35,7 @@ def topic_exists_error(name: str) -> ExperimentFailed:
 
 
 async def create_topic(
-    watch: ClusterWatch,
+    monitor: ClusterMonitor,
     name: str,
     plan: TopicPlan,
     brokers: Sequence[int],
@@ -50,7 +50,7 @@ async def create_topic(
     Raises:
         ExperimentFailed: the topic exists, or the cluster refuses it.
     """
-    factor = plan.replication_factor or min(3, len(brokers or watch.brokers))
+    factor = plan.replication_factor or min(3, len(brokers or monitor.brokers))
     if brokers and factor > len(brokers):
         raise ExperimentFailed(f"topic {name} needs {factor} brokers, but names {len(brokers)}")
     configs = {key: config_text(value) for key, value in plan.config.items()}
@@ -69,28 +69,28 @@ async def create_topic(
             raise topic_exists_error(name) from None
         return True
 
-    await watch.retry(create, f"the creation of topic {name}")
-    watch.topics.append(name)
+    await monitor.retry(create, f"the creation of topic {name}")
+    monitor.topics.append(name)
 
 
-async def fill_topic(watch: ClusterWatch, name: str, plan: TopicPlan) -> None:
+async def fill_topic(monitor: ClusterMonitor, name: str, plan: TopicPlan) -> None:
     """Write the records that a topic has at the start, evenly to its partitions."""
     left = [len(range(n, plan.records, plan.partitions)) for n in range(plan.partitions)]
     # The event loop of the simulator has its own wall clock, and refuses the real one.
     wall_ns = getattr(asyncio.get_running_loop(), "wall_ns", time.time_ns)
 
     async def write(remote: RemoteCluster, _: int) -> bool:
-        client = RemoteClient(remote, LoopClock(watch.now_s, lambda: wall_ns() // 1_000_000))
+        client = RemoteClient(remote, LoopClock(monitor.now_s, lambda: wall_ns() // 1_000_000))
         for number in range(plan.partitions):
             while count := min(left[number], _BATCH):
                 await client.produce(name, number, [b"v" * 100] * count)
                 left[number] -= count
         return True
 
-    await watch.retry(write, f"the writing of the records of {name}")
+    await monitor.retry(write, f"the writing of the records of {name}")
 
 
-async def delete_topic(watch: ClusterWatch, name: str) -> None:
+async def delete_topic(monitor: ClusterMonitor, name: str) -> None:
     """Delete a topic, and wait until all brokers have noticed."""
 
     async def delete(client: RemoteCluster, _: int) -> bool:
@@ -101,65 +101,65 @@ async def delete_topic(watch: ClusterWatch, name: str) -> None:
                 raise
         return not any(
             [
-                await watch.describe_partitions(client, broker, [name])
-                for broker in watch.healthy_brokers()
+                await monitor.describe_partitions(client, broker, [name])
+                for broker in monitor.healthy_brokers()
             ]
         )
 
-    await watch.retry(delete, f"the deletion of topic {name}")
-    watch.topics = [topic for topic in watch.topics if topic != name]
+    await monitor.retry(delete, f"the deletion of topic {name}")
+    monitor.topics = [topic for topic in monitor.topics if topic != name]
 
 
-async def group_state(watch: ClusterWatch, group: str) -> str:
+async def group_state(monitor: ClusterMonitor, group: str) -> str:
     """Return the state of a group, such as "Empty"; "Dead" if it does not exist."""
 
     async def send_request(client: RemoteCluster, _: int) -> str:
         shape: Shape = {"states_filter": [], "types_filter": []}
         response = await client.request(
-            await watch.coordinator(group), ApiKey.LIST_GROUPS, shape
+            await monitor.coordinator(group), ApiKey.LIST_GROUPS, shape
         )
         check(response.error_code)
         own = (listing for listing in response.groups if listing.group_id == group)
         return next((optional(listing, "group_state", "Empty") for listing in own), "Dead")
 
-    return await watch.retry(send_request, f"the request for the state of group {group}")
+    return await monitor.retry(send_request, f"the request for the state of group {group}")
 
 
-async def delete_group(watch: ClusterWatch, group: str) -> None:
+async def delete_group(monitor: ClusterMonitor, group: str) -> None:
     """Delete a group. A group that still has a killed member is left to expire."""
 
     async def delete(client: RemoteCluster, _: int) -> bool:
         shape: Shape = {"groups_names": [group]}
         response = await client.request(
-            await watch.coordinator(group), ApiKey.DELETE_GROUPS, shape
+            await monitor.coordinator(group), ApiKey.DELETE_GROUPS, shape
         )
         if KafkaError(code := response.results[0].error_code).retriable:
             check(code)
         return True
 
-    await watch.retry(delete, f"the deletion of group {group}")
+    await monitor.retry(delete, f"the deletion of group {group}")
 
 
-async def all_partitions(watch: ClusterWatch) -> dict[TopicPartition, RemotePartition]:
+async def all_partitions(monitor: ClusterMonitor) -> dict[TopicPartition, RemotePartition]:
     """Return the partitions of all topics."""
-    return await watch.retry(
-        partial(watch.describe_partitions, topics=None), "the list of topics"
+    return await monitor.retry(
+        partial(monitor.describe_partitions, topics=None), "the list of topics"
     )
 
 
-async def group_partition(watch: ClusterWatch, group: str) -> TopicPartition:
+async def offsets_partition_for_group(monitor: ClusterMonitor, group: str) -> TopicPartition:
     """Return the partition whose leader coordinates a group."""
-    await watch.coordinator(group)  # creates the topic
+    await monitor.coordinator(group)  # creates the topic
 
     async def count_partitions(client: RemoteCluster, broker: int) -> int | None:
-        return len(await watch.describe_partitions(client, broker, [_OFFSETS_TOPIC])) or None
+        return len(await monitor.describe_partitions(client, broker, [_OFFSETS_TOPIC])) or None
 
-    partitions = await watch.retry(count_partitions, f"the description of {_OFFSETS_TOPIC}")
+    partitions = await monitor.retry(count_partitions, f"the description of {_OFFSETS_TOPIC}")
     return TopicPartition(_OFFSETS_TOPIC, abs(java_hash(group)) % (1 << 31) % partitions)
 
 
 async def reassign(
-    watch: ClusterWatch, partition: TopicPartition, replicas: Sequence[int] | None
+    monitor: ClusterMonitor, partition: TopicPartition, replicas: Sequence[int] | None
 ) -> None:
     """Begin to move a partition to other brokers; None cancels its move."""
 
@@ -173,10 +173,10 @@ async def reassign(
         check(result.error_code, result.error_message)
         return True
 
-    await watch.retry(send_request, f"the reassignment of {partition}")
+    await monitor.retry(send_request, f"the reassignment of {partition}")
 
 
-async def set_config(watch: ClusterWatch, change: SetConfig) -> None:
+async def set_config(monitor: ClusterMonitor, change: SetConfig) -> None:
     """Change configs of a topic or of one broker."""
     texts = {name: config_text(value) for name, value in change.config.items()}
     resource = {
@@ -196,21 +196,21 @@ async def set_config(watch: ClusterWatch, change: SetConfig) -> None:
         check(response.responses[0].error_code, response.responses[0].error_message)
         return True
 
-    if change.broker in watch.down:
+    if change.broker in monitor.down:
         raise RuntimeError(f"broker {change.broker} is not running")
-    await watch.retry(send_request, f"the change of {', '.join(texts)}")
+    await monitor.retry(send_request, f"the change of {', '.join(texts)}")
     if change.topic is not None:
-        history = watch.topic_configs[change.topic]
-        history.append((watch.now_s(), history[-1][1] | texts))
+        history = monitor.topic_configs[change.topic]
+        history.append((monitor.now_s(), history[-1][1] | texts))
 
 
 async def elect_preferred(
-    watch: ClusterWatch, layouts: Mapping[TopicPartition, tuple[int, ...]]
+    monitor: ClusterMonitor, layouts: Mapping[TopicPartition, tuple[int, ...]]
 ) -> None:
     """Wait until partitions have these replicas, and let the first replica of each one lead."""
 
     async def elect(client: RemoteCluster, broker: int) -> bool:
-        now = await watch.describe_partitions(
+        now = await monitor.describe_partitions(
             client, broker, sorted({partition.topic for partition in layouts})
         )
         wrong = [
@@ -228,17 +228,24 @@ async def elect_preferred(
             check((await client.request(broker, ApiKey.ELECT_LEADERS, shape)).error_code)
         return not wrong
 
-    await watch.retry(elect, f"the election of the leader of {listed(list(layouts))}")
+    await monitor.retry(elect, f"the election of the leader of {listed(list(layouts))}")
 
 
-async def move_leader(watch: ClusterWatch, partition: TopicPartition, to: int) -> None:
+async def move_leader(
+    monitor: ClusterMonitor, partition: TopicPartition, new_leader: int
+) -> None:
     """Make a broker the first replica of a partition, and elect it."""
-    now = (await all_partitions(watch))[partition]
-    if now.leader != to:
+    now = (await all_partitions(monitor))[partition]
+    if now.leader != new_leader:
         others = sorted(
-            (replica for replica in now.replicas if replica != to), key=now.leader.__ne__
+            (replica for replica in now.replicas if replica != new_leader),
+            key=now.leader.__ne__,
         )
-        replicas = now.replicas if now.replicas[0] == to else (to, *others)[: len(now.replicas)]
+        replicas = (
+            now.replicas
+            if now.replicas[0] == new_leader
+            else (new_leader, *others)[: len(now.replicas)]
+        )
         if replicas != now.replicas:
-            await reassign(watch, partition, replicas)
-        await elect_preferred(watch, {partition: replicas})
+            await reassign(monitor, partition, replicas)
+        await elect_preferred(monitor, {partition: replicas})

@@ -38,22 +38,24 @@ def find_backlogs(stream: RecordStream) -> Iterator[ProducerBacklog]:
     peak_s = 0.0
     for at_s, latency_s in latencies.items():
         if latency_s < peak_s * (1 - _NOISE):
-            yield from _as_backlog(rising)
+            yield from _backlog_from_rising_delays(rising)
             rising = []
             peak_s = 0.0
         if latency_s > peak_s:
             rising.append((at_s, latency_s))
             peak_s = latency_s
-    yield from _as_backlog(rising)
+    yield from _backlog_from_rising_delays(rising)
 
 
-def _as_backlog(rising: Sequence[tuple[float, float]]) -> Iterator[ProducerBacklog]:
-    steps = [after - before for (_, before), (_, after) in pairwise(rising)]
+def _backlog_from_rising_delays(
+    rising_delays: Sequence[tuple[float, float]],
+) -> Iterator[ProducerBacklog]:
+    steps = [after - before for (_, before), (_, after) in pairwise(rising_delays)]
     growth_s = sum(steps)
-    if len(rising) < _ACKNOWLEDGEMENTS_MIN or growth_s < _GROWTH_MIN_S:
+    if len(rising_delays) < _ACKNOWLEDGEMENTS_MIN or growth_s < _GROWTH_MIN_S:
         return
     if max(steps) <= _STEP_SHARE_MAX * growth_s:
         # Small variations can precede the backlog by a long time.
-        floor_s = rising[0][1] + _NOISE * _GROWTH_MIN_S
-        from_s = next(at_s for at_s, latency_s in rising if latency_s > floor_s)
-        yield ProducerBacklog(from_s, *rising[-1])
+        floor_s = rising_delays[0][1] + _NOISE * _GROWTH_MIN_S
+        from_s = next(at_s for at_s, latency_s in rising_delays if latency_s > floor_s)
+        yield ProducerBacklog(from_s, *rising_delays[-1])

@@ -7,23 +7,23 @@ from random import Random
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.fault_kinds import BrokerRole, parse_broker_role
-from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.core.base.ids import TopicPartition
 
 
 async def resolve_endpoints(
-    watch: ClusterWatch,
+    monitor: ClusterMonitor,
     names: Sequence[int | str],
-    draws: Random,
-    taken: Collection[object] = (),
+    rng: Random,
+    excluded_endpoints: Collection[object] = (),
     *,
-    single: bool = False,
+    only_one_broker: bool = False,
 ) -> list[int | str]:
     """Return broker ids and client ids. If a role has no broker, wait for one.
 
     Args:
-        taken: the endpoints that "others" leaves out.
-        single: "not controller" means one such broker, not all of them.
+        excluded_endpoints: the endpoints that "others" leaves out.
+        only_one_broker: "not controller" means one such broker, not all of them.
 
     Raises:
         ExperimentFailed: a broker does not exist, or a role got no broker.
@@ -31,54 +31,65 @@ async def resolve_endpoints(
     endpoints: list[int | str] = []
     for name in names:
         role = parse_broker_role(name) if isinstance(name, str) else None
-        if isinstance(name, int) and name not in watch.brokers:
+        if isinstance(name, int) and name not in monitor.brokers:
             raise ExperimentFailed(
-                f"there is no broker {name}: the ids are {sorted(watch.brokers)}"
+                f"there is no broker {name}: the ids are {sorted(monitor.brokers)}"
             )
         if role is None:
             endpoints.append(name)
         elif role.role == "coordinator of":
-            endpoints.append(await watch.coordinator(role.of))
+            endpoints.append(await monitor.coordinator(role.of))
         else:
 
             async def find_brokers(*_: object, role: BrokerRole = role) -> list[int] | None:
-                return _brokers_with_role(watch, role, draws, taken) or None
+                return _brokers_with_role(monitor, role, rng, excluded_endpoints) or None
 
-            brokers = await watch.retry(find_brokers, f"the wait for a broker that is {name!r}")
-            endpoints += brokers[:1] if single and role.role == "not controller" else brokers
+            brokers = await monitor.retry(
+                find_brokers, f"the wait for a broker that is {name!r}"
+            )
+            endpoints += (
+                brokers[:1] if only_one_broker and role.role == "not controller" else brokers
+            )
     return list(dict.fromkeys(endpoints))
 
 
 def _brokers_with_role(
-    watch: ClusterWatch, role: BrokerRole, draws: Random, taken: Collection[object]
+    monitor: ClusterMonitor,
+    role: BrokerRole,
+    rng: Random,
+    excluded_endpoints: Collection[object],
 ) -> list[int]:
-    all_brokers = sorted(watch.brokers)
-    controller = watch.controller
-    healthy = sorted(watch.healthy_brokers())
+    all_brokers = sorted(monitor.brokers)
+    controller = monitor.controller
+    healthy = sorted(monitor.healthy_brokers())
     if role.role == "controller":
         return [broker for broker in healthy if broker == controller]
     if role.role == "not controller":
-        leaders = {state.leader for state in watch.partitions.values()}
+        leaders = {state.leader for state in monitor.partitions.values()}
         others = [broker for broker in healthy if controller not in (broker, None)]
         return sorted(others, key=lambda broker: broker not in leaders)
     if role.role == "rack":
-        racks = {broker: watch.brokers[broker].rack for broker in all_brokers}
+        racks = {broker: monitor.brokers[broker].rack for broker in all_brokers}
         if role.of not in racks.values():
             raise ExperimentFailed(f"no broker is in the rack {role.of!r}")
         return [broker for broker in all_brokers if racks[broker] == role.of]
     if role.role in ("others", "each", "all"):
-        return [broker for broker in all_brokers if broker not in taken or role.role == "all"]
+        return [
+            broker
+            for broker in all_brokers
+            if broker not in excluded_endpoints or role.role == "all"
+        ]
     if role.role == "random":
-        return draws.sample(healthy, min(1, len(healthy)))
-    return _replicas_with_role(watch, role, healthy)
+        return rng.sample(healthy, min(1, len(healthy)))
+    return _replicas_with_role(monitor, role, healthy)
 
 
 def _replicas_with_role(
-    watch: ClusterWatch, role: BrokerRole, healthy: Collection[int]
+    monitor: ClusterMonitor, role: BrokerRole, healthy: Collection[int]
 ) -> list[int]:
     topic, _, number = role.of.rpartition("-")
-    state = watch.partitions[TopicPartition(topic, int(number))]
-    if state.leader < 0 or state.leader in watch.down:
+    state = monitor.partitions[TopicPartition(topic, int(number))]
+    if state.leader < 0 or state.leader in monitor.down:
         return []
     if role.role == "leader of":
         return [state.leader]
@@ -87,5 +98,5 @@ def _replicas_with_role(
         return followers
     return sorted(
         (broker for broker in followers if broker in healthy),
-        key=lambda broker: broker == watch.controller,
+        key=lambda broker: broker == monitor.controller,
     )[:1]

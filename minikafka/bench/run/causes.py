@@ -17,7 +17,7 @@ from minikafka.bench.clients.client_configs import (
     acks_of,
     is_idempotent,
     is_transactional,
-    starts_at_end,
+    resets_offset_to_latest,
 )
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import FaultSpan, OutcomeCause, RoleChange
@@ -131,12 +131,12 @@ class Observations:
             partition: list(self._find_elections(partition)) for partition in ledger.ends
         }
 
-    def role_at(self, partition: TopicPartition, at_s: float) -> RoleChange:
+    def leader_and_isr_at(self, partition: TopicPartition, at_s: float) -> RoleChange:
         """Return the leader and the ISR of a partition at a time."""
         roles = self._roles[partition]
         return roles[max(0, bisect_right(roles, at_s, key=lambda role: role.at_s) - 1)]
 
-    def may_have_lost_committed(self, partition: TopicPartition) -> bool:
+    def may_have_lost_committed_records(self, partition: TopicPartition) -> bool:
         """Return True if a partition may have lost committed records."""
         return any(election.kind != "failover" for election in self._elections[partition])
 
@@ -199,7 +199,7 @@ class Observations:
             min_isr = self.min_isr_at(partition, new.at_s)
             complete = set(new.isr) if len(new.isr) >= min_isr else complete | set(new.isr)
 
-    def explain_loss(self, key: StreamKey, number: int, offset: int) -> OutcomeCause:
+    def explain_loss(self, key: StreamKey, record_number: int, offset: int) -> OutcomeCause:
         """Return why a record is missing that was acknowledged at an offset, or without one (-1).
 
         The kind "ruled out" means that no event permits the loss.
@@ -207,7 +207,7 @@ class Observations:
         producer, partition = key
         log = self._ledger.stored[partition]
         acks = acks_of(self._experiment.producers[producer])
-        sent_s = self._ledger.streams[key].planned_s(number)
+        sent_s = self._ledger.streams[key].planned_s(record_number)
         # The record was gone at the latest when another one took its offset.
         epoch = math.inf
         if 0 <= offset < log.position and (
@@ -235,7 +235,7 @@ class Observations:
         evidence = " ".join(election.text for election in kinds.values()).strip()
         if (
             acks == -1
-            and not self.may_have_lost_committed(partition)
+            and not self.may_have_lost_committed_records(partition)
             and not self._allows_unclean_election(partition)
         ):
             return OutcomeCause(
@@ -250,7 +250,7 @@ class Observations:
     ) -> tuple[str, dict[str, Any]]:
         """Return the settings with which the partition keeps its records through these faults."""
         settings: dict[str, Any] = {} if acks == -1 else {"acks": "all"}
-        if self.may_have_lost_committed(partition):
+        if self.may_have_lost_committed_records(partition):
             settings |= {UNCLEAN: "false"} if self._allows_unclean_election(partition) else {}
             replicas = {broker for role in self._roles[partition] for broker in role.isr}
             crashes = [
@@ -273,22 +273,22 @@ class Observations:
         names = format_list(f"{name}={value}" for name, value in settings.items())
         return f"Set {names}." if settings else "", settings
 
-    def explain_retry(
-        self, of: Literal["duplicated", "reordered"], producer: int
+    def explain_duplicates_or_reordering(
+        self, outcome: Literal["duplicated", "reordered"], producer: int
     ) -> OutcomeCause:
         """Return why the log differs from the records that the run gave to the client in order."""
         plan = self._experiment.producers[producer]
-        if of == "reordered" and any(
+        if outcome == "reordered" and any(
             fault.client == plan.name and fault.do in ("crash", "stop")
             for fault in self._faults
         ):
             evidence = "Idempotence cannot order the batches of a producer that was restarted."
-            return OutcomeCause(of, "retry", _RETRIES[of], evidence)
+            return OutcomeCause(outcome, "retry", _RETRIES[outcome], evidence)
         if is_idempotent(plan):
-            return OutcomeCause(of, "unknown", evidence="The producer was idempotent.")
+            return OutcomeCause(outcome, "unknown", evidence="The producer was idempotent.")
         settings = {"enable.idempotence": "true", "acks": "all"}
         cure = "Set enable.idempotence=true, which needs acks=all."
-        return OutcomeCause(of, "retry", _RETRIES[of], "", cure, settings)
+        return OutcomeCause(outcome, "retry", _RETRIES[outcome], "", cure, settings)
 
     def explain_skips(
         self, group: str, key: StreamKey, skipped: NumberRanges
@@ -312,9 +312,9 @@ class Observations:
         for offset, passed in suspects:
             events = {
                 "retention": passed and offset < log.start,
-                "latest": passed and any(map(starts_at_end, plans)),
+                "latest": passed and any(map(resets_offset_to_latest, plans)),
                 "auto-commit": passed and is_automatic and account.kills > passed.kills,
-                "truncation": self.may_have_lost_committed(partition),
+                "truncation": self.may_have_lost_committed_records(partition),
             }
             yield _single_cause_or_unknown(
                 "skipped", group, {k: _SKIPS[k] for k in events if events[k]}
@@ -325,7 +325,7 @@ class Observations:
         for partition, kind in self._ledger.groups[group].repeat_reasons:
             kinds = {kind: _REPEATS[kind]} if kind in _REPEATS else {}
             # The run does not see commits, so it cannot tell a missing commit from a lost one.
-            if self.may_have_lost_committed(partition):
+            if self.may_have_lost_committed_records(partition):
                 kinds["truncation"] = _REPEATS["truncation"]
             elif kind != "copy" and kinds and any(fault.drops_data for fault in self._faults):
                 kinds["lost-commit"] = _REPEATS["lost-commit"]
@@ -333,14 +333,16 @@ class Observations:
 
 
 def _single_cause_or_unknown(
-    of: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, tuple[str, str]]
+    outcome: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, tuple[str, str]]
 ) -> OutcomeCause:
     """Return the only possible cause, given with its reason and cure, or else "unknown"."""
     if len(kinds) == 1:
         ((kind, (reason, cure)),) = kinds.items()
-        return OutcomeCause(of, kind, reason, "", cure, group=group)
+        return OutcomeCause(outcome, kind, reason, "", cure, group=group)
     reasons = "; or ".join(reason for reason, _ in kinds.values())
-    return OutcomeCause(of, "unknown", evidence=reasons and f"Either {reasons}.", group=group)
+    return OutcomeCause(
+        outcome, "unknown", evidence=reasons and f"Either {reasons}.", group=group
+    )
 
 
 def _format_brokers(ids: set[int]) -> str:

@@ -43,7 +43,7 @@ _EAGER_S = 3.0
 """The polls time each change of a role, so they are frequent for a while after a fault."""
 
 
-class ClusterWatch:
+class ClusterMonitor:
     """The latest known state of a cluster.
 
     Attributes:
@@ -125,9 +125,9 @@ class ClusterWatch:
         """Stop polling."""
         await self._replace_poll_tasks([])
 
-    async def _replace_poll_tasks(self, new: list[asyncio.Task[None]]) -> None:
+    async def _replace_poll_tasks(self, new_tasks: list[asyncio.Task[None]]) -> None:
         tasks = self._tasks
-        self._tasks = new
+        self._tasks = new_tasks
         for task in tasks:
             task.cancel()
         for ended in await asyncio.gather(*tasks, return_exceptions=True):
@@ -142,13 +142,13 @@ class ClusterWatch:
             name: [(0.0, history[-1][1])] for name, history in self.coordinators.items()
         }
         self.changes += [
-            self._make_role_change(partition, 0.0) for partition in self.partitions
+            self._snapshot_leader_and_isr(partition, 0.0) for partition in self.partitions
         ]
 
     async def retry(
         self,
         step: Callable[[RemoteCluster, int], Awaitable[T | None]],
-        what: str,
+        description: str,
         timeout_s: float = TIMEOUT_S,
     ) -> T:
         """Repeat a step with a broker that has no fault, until it returns a value.
@@ -171,17 +171,19 @@ class ClusterWatch:
                     return result
             except (KafkaError, OSError) as error:
                 if isinstance(error, KafkaError) and not error.retriable:
-                    raise ExperimentFailed(f"{what} failed: {error}") from error
+                    raise ExperimentFailed(f"{description} failed: {error}") from error
                 failures = failures + 1
                 reason = f": {error}"
             await asyncio.sleep(2 * _OFTEN_S)
-        raise ExperimentFailed(f"{what} took more than {timeout_s:g} s{reason}")
+        raise ExperimentFailed(f"{description} took more than {timeout_s:g} s{reason}")
 
     async def describe_partitions(
         self, client: RemoteCluster, broker: int, topics: Sequence[str] | None
     ) -> dict[TopicPartition, RemotePartition]:
         """Return the partitions of some topics, or of all, as one broker reports them."""
-        response = await client.request(broker, ApiKey.METADATA, _metadata_request(topics))
+        response = await client.request(
+            broker, ApiKey.METADATA, _build_metadata_request(topics)
+        )
         for node in response.brokers:
             self.brokers[int(node.node_id)] = RemoteBroker(
                 node.node_id, node.host, node.port, node.rack
@@ -242,12 +244,13 @@ class ClusterWatch:
         for group in list(self.coordinators):
             await self.find_coordinator(group, client, broker)
 
-    async def configs(self, of: str | None) -> dict[str, str]:
+    async def configs(self, topic: str | None) -> dict[str, str]:
         """Return the configs of a topic, or of a broker; none if the login may not read them."""
 
         async def fetch(client: RemoteCluster, broker: int) -> dict[str, str]:
             return {
-                config.name: config.value or "" for config in await client.configs(of or broker)
+                config.name: config.value or ""
+                for config in await client.configs(topic or broker)
             }
 
         try:
@@ -293,7 +296,7 @@ class ClusterWatch:
             if old is None or new.leader_epoch >= old.leader_epoch:
                 self.partitions[partition] = new
                 if old is None or replace(old, replicas=new.replicas) != new:
-                    self._record_change(self._make_role_change(partition, self.now_s()))
+                    self._record_change(self._snapshot_leader_and_isr(partition, self.now_s()))
 
     async def _track_stale_leadership(self, broker: int) -> None:
         """Note for how long a broker acts as the leader of partitions that it has lost."""
@@ -301,7 +304,7 @@ class ClusterWatch:
             while True:
                 with suppress(KafkaError, OSError):
                     response = await client.request(
-                        broker, ApiKey.METADATA, _metadata_request(self.topics)
+                        broker, ApiKey.METADATA, _build_metadata_request(self.topics)
                     )
                     for partition, own in _parse_partitions(response).items():
                         newest = self.partitions.get(partition, own)
@@ -330,7 +333,7 @@ class ClusterWatch:
                 RoleChange(round(self.now_s(), 3), "controller", self.controller)
             )
 
-    def _make_role_change(self, partition: TopicPartition, at_s: float) -> RoleChange:
+    def _snapshot_leader_and_isr(self, partition: TopicPartition, at_s: float) -> RoleChange:
         state = self.partitions[partition]
         leader = None if state.leader < 0 else state.leader
         return RoleChange(
@@ -344,7 +347,7 @@ class ClusterWatch:
             listener()
 
 
-def _metadata_request(topics: Sequence[str] | None) -> Shape:
+def _build_metadata_request(topics: Sequence[str] | None) -> Shape:
     wanted = None if topics is None else [{"name": name, "topic_id": None} for name in topics]
     return {"topics": wanted, "allow_auto_topic_creation": False}
 

@@ -101,7 +101,7 @@ def free_ports(count: int) -> list[int]:
         return [stack.enter_context(listener).getsockname()[1] for listener in listeners]
 
 
-def command_for(plan: ClusterPlan, fault: Fault) -> str:
+def shell_command_for_fault(plan: ClusterPlan, fault: Fault) -> str:
     """Return the user's command for a fault, with the fault's arguments."""
     values = {
         name: command_line(map(str, value if isinstance(value, tuple) else [value]))
@@ -112,7 +112,7 @@ def command_for(plan: ClusterPlan, fault: Fault) -> str:
 
 async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
     """Run the user's command for a fault in the system's shell, and wait for its end."""
-    command = command_for(plan, fault)
+    command = shell_command_for_fault(plan, fault)
     process = BenchProcess(command, {}, folder)
     await process.start()
     if not await process.wait(TIMEOUT_S):

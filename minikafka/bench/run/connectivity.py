@@ -19,7 +19,7 @@ class Connectivity:
             if fault.do in ("crash", "stop", "pause"):
                 self._outages |= dict.fromkeys(fault.brokers, fault)
 
-    def outage(self, broker: int) -> FaultSpan | None:
+    def fault_keeping_broker_down(self, broker: int) -> FaultSpan | None:
         """Return the fault that keeps a broker from running."""
         return self._outages.get(broker)
 
@@ -29,7 +29,11 @@ class Connectivity:
 
     def fault_between(self, one: int, other: int) -> FaultSpan | None:
         """Return a fault that keeps two brokers from exchanging requests."""
-        return self.outage(one) or self.outage(other) or self.fault_cutting_link(one, other)
+        return (
+            self.fault_keeping_broker_down(one)
+            or self.fault_keeping_broker_down(other)
+            or self.fault_cutting_link(one, other)
+        )
 
     def brokers_with_cut_links(self) -> list[int]:
         """Return the running brokers that have a cut link."""

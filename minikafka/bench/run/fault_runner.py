@@ -25,13 +25,13 @@ from minikafka.bench.fault_kinds import (
 )
 from minikafka.bench.results import FaultSpan
 from minikafka.bench.run.admin_requests import (
-    group_partition,
     move_leader,
+    offsets_partition_for_group,
     reassign,
     set_config,
 )
 from minikafka.bench.run.broker_choice import resolve_endpoints
-from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster
 from minikafka.bench.run.connectivity import Connectivity
 from minikafka.bench.run.ledger import Ledger
@@ -96,7 +96,7 @@ class FaultRunner:
         self,
         experiment: Experiment,
         cluster: BenchCluster,
-        watch: ClusterWatch,
+        monitor: ClusterMonitor,
         ledger: Ledger,
         load: Load,
         undo: UndoLog,
@@ -104,7 +104,7 @@ class FaultRunner:
         self._experiment = experiment
         self._cluster = cluster
         self._undo = undo
-        self._watch = watch
+        self._monitor = monitor
         self._ledger = ledger
         self._load = load
         self._draws = Seeds(experiment.seed).generator("faults")
@@ -115,9 +115,9 @@ class FaultRunner:
         self._active: list[_Injection] = []
         self._failing_over: list[_Injection] = []
         self._changes: list[asyncio.Task[Any]] = []
-        watch.on_change.append(self._record_election_times)
+        monitor.on_change.append(self._record_election_times)
         ledger.on_acked.append(self._record_write_recovery)
-        ledger.phase_of = self._failover_phase_at
+        ledger.phase_of = self._describe_failover_phase_at
         self._last: _Injection | None = None
 
     async def run(self) -> None:
@@ -145,7 +145,7 @@ class FaultRunner:
                 *(self._repair(injection, is_shown=False) for injection in injections)
             )
 
-    def spans_until_repair(self) -> list[FaultSpan]:
+    def fault_spans_until_repair(self) -> list[FaultSpan]:
         """Return `spans` with the repairs that followed the load, which a pause can outlast."""
         return [
             structs.replace(
@@ -154,9 +154,9 @@ class FaultRunner:
             for injection in self._injections
         ]
 
-    def in_transit_s(self) -> float:
+    def max_request_transit_s(self) -> float:
         """Return for how long a request may still be on a link of a producer, after all repairs."""
-        now_s = self._watch.now_s()
+        now_s = self._monitor.now_s()
         names = {plan.name for plan in self._experiment.producers}
         until_s = now_s
         first_s = now_s
@@ -184,7 +184,7 @@ class FaultRunner:
             for injection in self._active
             if getattr(injection.rule, "exhausted", False)
         ]:
-            injection.span.ended_s = round(self._watch.now_s(), 3)
+            injection.span.ended_s = round(self._monitor.now_s(), 3)
             self._deactivate_fault(injection)
 
     def skipped_fault_reasons(self) -> dict[str, str]:
@@ -210,14 +210,14 @@ class FaultRunner:
         """Return the arguments of a step: once, or for each of the targets that it hits in turn."""
         for key, value in step.arguments.items():
             if value == ["each"] or (key == "client" and targets_client(step)):
-                targets = value if key == "client" else sorted(self._watch.brokers)
+                targets = value if key == "client" else sorted(self._monitor.brokers)
                 return [step.arguments | {key: [target]} for target in targets]
         return [step.arguments]
 
     async def _run_step(self, step: FaultStep, previous: asyncio.Task[None] | None) -> None:
         if step.at is None and previous is not None:
             await asyncio.wait([previous])
-        now_s = self._watch.now_s
+        now_s = self._monitor.now_s
         due_s = now_s() + self._draw_seconds(step.after) if step.at is None else step.at
         for _ in count() if step.every and step.repeat is None else range(step.repeat or 1):
             await asyncio.sleep(max(0.0, due_s - now_s()))
@@ -232,7 +232,7 @@ class FaultRunner:
 
     async def _run_step_once(self, step: FaultStep, arguments: dict[str, Any]) -> None:
         """Cause one fault, or one for each of several brokers at once, and repair it."""
-        watch = self._watch
+        watch = self._monitor
         is_of_cluster = step.do in FAULT_KINDS and not targets_client(step)
         injections = [
             _Injection(FaultSpan(step.do, step.do, watch.now_s()), step, fault=fault)
@@ -255,7 +255,7 @@ class FaultRunner:
 
     async def _finish_step(self, step: FaultStep, injections: list[_Injection]) -> None:
         """Wait for the end of a step, and repair its faults if the step has an end."""
-        watch = self._watch
+        watch = self._monitor
         first = injections[0]
         if isinstance(move := first.fault, Reassign) and move.replicas is not None:
             partition = TopicPartition(move.topic, move.partition)
@@ -289,7 +289,7 @@ class FaultRunner:
             if error is not None:
                 raise error
 
-    async def _resolve_faults(self, do: str, arguments: dict[str, Any]) -> list[Fault]:
+    async def _resolve_faults(self, fault_name: str, arguments: dict[str, Any]) -> list[Fault]:
         """Resolve roles to their current brokers, and return one fault per `broker`."""
         resolved = dict(arguments)
         names = [name for name in BROKER_ARGUMENTS if name in arguments]
@@ -298,19 +298,19 @@ class FaultRunner:
             words = arguments[name]
             single = name not in (*SIDES, "replicas")
             chosen = await resolve_endpoints(
-                self._watch, words, self._draws, taken, single=single
+                self._monitor, words, self._draws, taken, only_one_broker=single
             )
             resolved[name] = chosen[0] if name == "to" else tuple(chosen)
             taken += chosen
         brokers = [{"broker": broker} for broker in resolved.get("broker", ())] or [{}]
         return [
-            fault_class_for(self._experiment.cluster, do)(**resolved | broker)
+            fault_class_for(self._experiment.cluster, fault_name)(**resolved | broker)
             for broker in brokers
         ]
 
     def _record_injection(self, injection: _Injection, text: str) -> None:
         injection.span.text = text
-        injection.span.at_s = round(self._watch.now_s(), 3)
+        injection.span.at_s = round(self._monitor.now_s(), 3)
         injection.span.lasts = repair_action_for(injection.span.do) is not None
         self.spans.append(injection.span)
         self._injections.append(injection)
@@ -325,7 +325,7 @@ class FaultRunner:
 
     async def _inject_cluster_fault(self, injection: _Injection) -> None:
         fault = injection.fault
-        watch = self._watch
+        watch = self._monitor
         span = injection.span
         assert fault is not None
         self._record_injection(injection, str(fault))
@@ -382,11 +382,11 @@ class FaultRunner:
             for injection in self._active
             if repair_action_for(injection.span.do) == "restart"
         ]
-        self._watch.struck = {
+        self._monitor.struck = {
             broker for injection in self._active for broker in injection.struck
         }
-        self._watch.down = {broker for injection in down for broker in injection.struck}
-        self._watch.links = Connectivity(injection.span for injection in self._active)
+        self._monitor.down = {broker for injection in down for broker in injection.struck}
+        self._monitor.links = Connectivity(injection.span for injection in self._active)
 
     def _deactivate_fault(self, injection: _Injection) -> None:
         self._active.remove(injection)
@@ -397,7 +397,7 @@ class FaultRunner:
     async def _repair(self, injection: _Injection, *, is_shown: bool) -> None:
         do = repair_action_for(injection.span.do)
         assert do is not None
-        injection.repaired_s = round(self._watch.now_s(), 3)
+        injection.repaired_s = round(self._monitor.now_s(), 3)
         injection.span.ended_s = injection.repaired_s if is_shown else None
         self._deactivate_fault(injection)
         if injection.span.client is not None:
@@ -412,10 +412,10 @@ class FaultRunner:
                 if other.fault is not None and other.fault.repair == do and not is_sibling:
                     await self._apply_fault(other.fault)  # `heal` has ended it, too
             self._update_faulty_brokers()
-            await self._watch.restart_polling()
+            await self._monitor.restart_polling()
 
     async def _apply_fault(self, fault: Fault) -> Any:
-        watch = self._watch
+        watch = self._monitor
         try:
             if isinstance(fault, MoveLeader):
                 await move_leader(watch, TopicPartition(fault.topic, fault.partition), fault.to)
@@ -427,7 +427,7 @@ class FaultRunner:
             elif isinstance(fault, SetConfig):
                 await set_config(watch, fault)
             elif isinstance(fault, MoveCoordinator) and fault.group is not None:
-                partition = await group_partition(watch, fault.group)
+                partition = await offsets_partition_for_group(watch, fault.group)
                 self._undo.plan_replica_restore(partition)
                 await move_leader(watch, partition, fault.to)
             else:
@@ -442,17 +442,17 @@ class FaultRunner:
         return None
 
     async def _wait_for_end_condition(
-        self, until: Until, own: list[_Injection], seconds: float | None
+        self, until: Until, step_injections: list[_Injection], seconds: float | None
     ) -> None:
-        injection = own[0]
-        partitions = self._watch.partitions
+        injection = step_injections[0]
+        partitions = self._monitor.partitions
         before = injection.isr_sizes
         before = before or {
             partition: len(state.replicas) for partition, state in partitions.items()
         }
-        injections = own if injection.struck else self._active
+        injections = step_injections if injection.struck else self._active
         conditions: dict[Until, Callable[[], bool]] = {
-            "in sync": lambda: self._watch.are_in_sync(partitions),
+            "in sync": lambda: self._monitor.are_in_sync(partitions),
             "isr shrinks": lambda: any(len(partitions[p].isr) < n for p, n in before.items()),
             "alone": lambda: any(len(state.isr) <= 1 for state in partitions.values()),
             "failover": lambda: not any(other in self._failing_over for other in injections),
@@ -463,25 +463,25 @@ class FaultRunner:
             self.notes.append(f'After {text}, "{until}" did not happen within {limit_s:g} s.')
 
     async def _wait_until(self, condition: Callable[[], bool], timeout_s: float) -> bool:
-        deadline_s = self._watch.now_s() + timeout_s
-        while not condition() and self._watch.now_s() < deadline_s:  # noqa: ASYNC110 - several sources
+        deadline_s = self._monitor.now_s() + timeout_s
+        while not condition() and self._monitor.now_s() < deadline_s:  # noqa: ASYNC110 - several sources
             await asyncio.sleep(_POLL_S)
         return condition()
 
-    def _failover_phase_at(self, planned_s: float) -> str:
+    def _describe_failover_phase_at(self, planned_s: float) -> str:
         if self._last is None:
             return "before"
         span = self._last.span
         if planned_s <= (span.led_s or span.ended_s or math.inf):
             return "during"
-        is_over = self._last not in self._active and self._watch.are_in_sync(
-            self._watch.partitions
+        is_over = self._last not in self._active and self._monitor.are_in_sync(
+            self._monitor.partitions
         )
         return "before" if is_over else "after"
 
     def _record_election_times(self) -> None:
-        watch = self._watch
-        now_s = round(self._watch.now_s(), 3)
+        watch = self._monitor
+        now_s = round(self._monitor.now_s(), 3)
         for injection in list(self._failing_over):
             span = injection.span
             gone = {-1, None, *injection.struck, *watch.struck}

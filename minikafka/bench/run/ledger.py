@@ -141,12 +141,12 @@ class StoredRecords:
             if of == producer and number == first + count and at == offset + count:
                 count += 1
                 continue
-            self._add_run(producer, first, count, offset)
+            self._add_consecutive_records(producer, first, count, offset)
             producer = of
             first = number
             count = 1
             offset = at
-        self._add_run(producer, first, count, offset)
+        self._add_consecutive_records(producer, first, count, offset)
 
     def offsets(self, producer: int, numbers: NumberRanges) -> Iterator[range]:
         """Yield the offsets of some records, unless they were read too long ago."""
@@ -154,7 +154,9 @@ class StoredRecords:
             for part in numbers.within(first, first + count) if of == producer else ():
                 yield range(offset + part.start - first, offset + part.stop - first)
 
-    def _add_run(self, producer: int, first: int, count: int, offset: int) -> None:
+    def _add_consecutive_records(
+        self, producer: int, first: int, count: int, offset: int
+    ) -> None:
         if not count:
             return
         numbers = self.numbers[producer]
@@ -203,7 +205,7 @@ class PartitionOwners:
         for partition in partitions:
             self.release(self._owners.get(partition, ""), "rebalance", at_s, [partition])
             self._owners[partition] = member
-            self._close_idle_span(partition, at_s)
+            self._end_partition_idle_period(partition, at_s)
         self.overdue.discard(member)
 
     def release(
@@ -239,14 +241,14 @@ class PartitionOwners:
         """Let a paused member go on with the partitions that no other member has taken."""
         for partition, (_, reason) in list(self._idle.items()):
             if (self._owners[partition], reason) == (member, "pause"):
-                self._close_idle_span(partition, at_s)
+                self._end_partition_idle_period(partition, at_s)
 
     def close(self, end_s: float) -> None:
         """Count the times that lasted until the end of the load."""
         for partition in list(self._idle):
-            self._close_idle_span(partition, end_s)
+            self._end_partition_idle_period(partition, end_s)
 
-    def _close_idle_span(self, partition: TopicPartition, at_s: float) -> None:
+    def _end_partition_idle_period(self, partition: TopicPartition, at_s: float) -> None:
         from_s, reason = self._idle.pop(partition, (at_s, ""))
         if at_s > from_s:
             self.idle_spans.append((partition, from_s, at_s, reason))
@@ -434,7 +436,7 @@ class Ledger:
             account.lag_max = max(account.lag_max, lag)
             self.series.record_lag(at_s, name, lag)
 
-    def close_stalls(self, end_s: float) -> None:
+    def record_unfinished_stalls(self, end_s: float) -> None:
         """Count the stalls that lasted until the end of the load."""
         for (producer, partition), stream in self.streams.items():
             stop_s = self._experiment.producers[producer].stop or end_s
@@ -461,17 +463,17 @@ class Ledger:
         self,
         group: str,
         partition: TopicPartition,
-        to: int,
+        new_offset: int,
         count: int,
         wait: tuple[float, float],
     ) -> None:
         account = self.groups[group]
         at_s = wait[1]
         account.stalls.add(partition, *wait)
-        account.positions[partition] = to
+        account.positions[partition] = new_offset
         account.processed_s[partition] = at_s
         account.behind_s.pop(partition, None)
-        if to < self.ends[partition]:
+        if new_offset < self.ends[partition]:
             account.behind_s[partition] = at_s
         account.processed += count
         account.first_s = at_s if account.first_s is None else account.first_s

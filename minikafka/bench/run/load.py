@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.bench.clients.client_configs import member_names, setting_of
+from minikafka.bench.clients.client_configs import client_setting_value, member_names
 from minikafka.bench.clients.events import (
     AckedRun,
     ClientEvent,
@@ -38,7 +38,7 @@ from minikafka.bench.experiment import (
     ProducerPlan,
 )
 from minikafka.bench.fault_kinds import targets_client
-from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
@@ -89,7 +89,7 @@ class Load:
         self,
         experiment: Experiment,
         cluster: BenchCluster,
-        watch: ClusterWatch,
+        monitor: ClusterMonitor,
         ledger: Ledger,
         environment: Simulation | Path,
     ) -> None:
@@ -97,7 +97,7 @@ class Load:
         self._experiment = experiment
         self._cluster = cluster
         self._environment = environment
-        self._watch = watch
+        self._monitor = monitor
         self._ledger = ledger
         self.notes: dict[str, str] = {}
         self.end_s = experiment.seconds or math.inf
@@ -112,7 +112,7 @@ class Load:
                 name: LoadClient(name, index, group) for name in member_names(group)
             }
 
-    async def prepare(self) -> None:
+    async def connect_clients(self) -> None:
         """Start the clients of Python, and wait until they have connected."""
         own = [client for client in self.clients.values() if not client.plan.command]
         for client in own:
@@ -137,7 +137,7 @@ class Load:
         shares = [len(member.partitions) for member in members]
         return sum(shares) == count and sum(map(bool, shares)) == min(count, len(shares))
 
-    def begin(self) -> None:
+    def start_sending(self) -> None:
         """Start the schedules, at the zero of the watch."""
         self._has_begun = True
         for client in self.clients.values():
@@ -145,7 +145,7 @@ class Load:
 
     def end(self) -> None:
         """End the schedules now, and the commands that produce."""
-        self.end_s = min(self.end_s, self._watch.now_s())
+        self.end_s = min(self.end_s, self._monitor.now_s())
         for name, account in self._ledger.groups.items():
             account.lag_at_end = self._ledger.lag(name)
             account.owners.close(self.end_s)
@@ -157,7 +157,7 @@ class Load:
 
     async def supervise_clients(self) -> None:
         """Start and stop commands at their times; raise `ExperimentFailed` if a client failed."""
-        now_s = self._watch.now_s()
+        now_s = self._monitor.now_s()
         for client in list(self.clients.values()):
             plan = client.plan
             if plan.command and self._has_begun and now_s < self.end_s:
@@ -204,33 +204,33 @@ class Load:
         )
         name = f"{plan.name}-{1 + sum(client.plan is plan for client in self.clients.values())}"
         client = self.clients[name] = LoadClient(name, index, plan)
-        client.joined_s = None if plan.command else self._watch.now_s()
+        client.joined_s = None if plan.command else self._monitor.now_s()
         await self.start(name)
         return client
 
-    async def apply_client_fault(self, do: str, name: str) -> None:
+    async def apply_client_fault(self, fault_name: str, name: str) -> None:
         """Carry out one of `CLIENT_FAULTS`."""
         client = self.clients[name]
-        if do == "restart":
-            if isinstance(client.plan, ConsumerPlan) or self._watch.now_s() < self.end_s:
+        if fault_name == "restart":
+            if isinstance(client.plan, ConsumerPlan) or self._monitor.now_s() < self.end_s:
                 await self.start(name)
             return
         if client.handle is None:
-            raise ExperimentFailed(f"{do} is impossible: {name} is not running")
-        if do in ("pause", "resume"):
-            client.handle.pause(do == "pause")
-        elif do == "stop":
+            raise ExperimentFailed(f"{fault_name} is impossible: {name} is not running")
+        if fault_name in ("pause", "resume"):
+            client.handle.pause(fault_name == "pause")
+        elif fault_name == "stop":
             await self._stop([client])
-        if do in ("crash", "stop"):
-            do = "crash" if client.is_running else "stop"
+        if fault_name in ("crash", "stop"):
+            fault_name = "crash" if client.is_running else "stop"
             await self._kill(client)
         if isinstance(client.plan, ConsumerPlan):
             account = self._ledger.groups[client.plan.group]
-            if do == "resume":
-                account.owners.resume_member(name, self._watch.now_s())
+            if fault_name == "resume":
+                account.owners.resume_member(name, self._monitor.now_s())
             else:
-                account.owners.release(name, do, self._watch.now_s())
-                if do != "pause":
+                account.owners.release(name, fault_name, self._monitor.now_s())
+                if fault_name != "pause":
                     account.repeats.append(0)
 
     async def stop(self) -> None:
@@ -244,7 +244,8 @@ class Load:
             self._ask_to_end(client)
             if isinstance(plan := client.plan, ConsumerPlan):  # a member finishes its batch
                 batch_s = max(
-                    batch_s, setting_of(plan, "max.poll.records", 1) * plan.work_ms / 1000
+                    batch_s,
+                    client_setting_value(plan, "max.poll.records", 1) * plan.work_ms / 1000,
                 )
         await self.wait_until(
             lambda: not any(client.is_running for client in clients), _END_S + batch_s
@@ -271,8 +272,8 @@ class Load:
     def _send_start_and_end_times(self, client: LoadClient) -> None:
         if self._has_begun and client.handle is not None:
             end_s = self.end_s if isinstance(client.plan, ProducerPlan) else math.inf
-            client.handle.set_times(
-                self._watch.zero_s, min(end_s, client.plan.stop or math.inf)
+            client.handle.set_load_start_and_end(
+                self._monitor.zero_s, min(end_s, client.plan.stop or math.inf)
             )
 
     def _create_handle(self, client: LoadClient) -> ClientHandle:
@@ -323,7 +324,7 @@ class Load:
         self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent
     ) -> None:
         account = self._ledger.groups[plan.group]
-        now_s = self._watch.now_s()
+        now_s = self._monitor.now_s()
         in_load = self._has_begun and now_s < min(self.end_s, plan.stop or math.inf)
         if isinstance(event, ProcessedRun):
             self._ledger.record_processed(plan, client.name, event)

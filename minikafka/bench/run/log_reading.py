@@ -8,11 +8,11 @@ from contextlib import suppress
 from functools import partial
 from typing import cast
 
-from minikafka.bench.clients.client_configs import starts_at_end
+from minikafka.bench.clients.client_configs import resets_offset_to_latest
 from minikafka.bench.clients.events import record_id
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.fault_kinds import SIDES
-from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterWatch
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.ledger import Ledger, StoredRecords
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import check
@@ -42,17 +42,17 @@ _LAST_STABLE = 1
 class LogReader:
     """The requests of one run for offsets and records."""
 
-    def __init__(self, experiment: Experiment, watch: ClusterWatch, ledger: Ledger) -> None:
+    def __init__(self, experiment: Experiment, monitor: ClusterMonitor, ledger: Ledger) -> None:
         self._experiment = experiment
-        self._watch = watch
+        self._monitor = monitor
         self._ledger = ledger
         self._doubt: str | None = None
 
-    async def poll_command_offsets(self) -> None:
+    async def poll_offsets_of_external_clients(self) -> None:
         """Count the writes and commits of the user's commands, until cancelled."""
         experiment = self._experiment
         ledger = self._ledger
-        watch = self._watch
+        watch = self._monitor
         own = {plan.topic for plan in experiment.producers if not plan.command}
         groups = dict.fromkeys(plan.group for plan in experiment.consumers if plan.command)
         results = {plan.writes_to for plan in experiment.consumers if plan.writes_to}
@@ -88,7 +88,7 @@ class LogReader:
         lag of a group would leave out records that it could already read.
         """
         experiment = self._experiment
-        watch = self._watch
+        watch = self._monitor
         sides = [step.arguments.get(side, ()) for step in experiment.faults for side in SIDES]
         topics = {
             p.topic for p in experiment.producers if any(p.name in ends for ends in sides)
@@ -108,14 +108,14 @@ class LogReader:
                             )
                             self._ledger.stable_ends[partition] = end
 
-    async def tail_expiring_topics(self, topics: Collection[str]) -> None:
+    async def read_records_before_they_expire(self, topics: Collection[str]) -> None:
         """Read the records of some topics before retention deletes them, until cancelled."""
-        async with self._watch.client() as client:
+        async with self._monitor.client() as client:
             while topics:
                 await asyncio.sleep(_TRAIL_S)
                 for partition, stored in self._ledger.stored.items():
-                    leader = self._watch.partitions[partition].leader
-                    if partition.topic in topics and leader not in self._watch.struck:
+                    leader = self._monitor.partitions[partition].leader
+                    if partition.topic in topics and leader not in self._monitor.struck:
                         with suppress(KafkaError, OSError):
                             await self._read_to_end(client, partition, stored)
 
@@ -139,20 +139,20 @@ class LogReader:
 
         try:
             if self._doubt is None:
-                await self._watch.wait_in_sync()
-                await self._watch.retry(
+                await self._monitor.wait_in_sync()
+                await self._monitor.retry(
                     are_logs_final, "the wait for all records to be committed"
                 )
         except ExperimentFailed as error:
             self._doubt = str(error)
 
     async def read_remaining_records(
-        self, may_have_lost_committed: Callable[[TopicPartition], bool]
+        self, may_have_lost_committed_records: Callable[[TopicPartition], bool]
     ) -> None:
         """Read all partitions to their ends, and find the records that lie ahead of each group.
 
         Args:
-            may_have_lost_committed: True if a partition may have lost committed records. What the run has read
+            may_have_lost_committed_records: True if a partition may have lost committed records. What the run has read
                 from it earlier is then no evidence.
         """
         ledger = self._ledger
@@ -160,7 +160,7 @@ class LogReader:
 
         async def read(partition: TopicPartition, client: RemoteCluster, _: int) -> bool:
             start = await self._list_offset(client, partition, _EARLIEST)
-            if start == 0 or may_have_lost_committed(partition):
+            if start == 0 or may_have_lost_committed_records(partition):
                 ledger.stored[partition] = StoredRecords()
             ledger.stored[partition].start = start
             await self._read_to_end(client, partition, ledger.stored[partition])
@@ -169,7 +169,7 @@ class LogReader:
         for partition in ledger.ends:
             doubt = self._doubt
             try:
-                await self._watch.retry(
+                await self._monitor.retry(
                     partial(read, partition), f"the read of {partition}", timeout_s
                 )
             except ExperimentFailed as error:
@@ -177,7 +177,7 @@ class LogReader:
             ledger.stored[partition].doubt = doubt
         for group in ledger.groups:
             with suppress(ExperimentFailed):  # `ahead` then lacks the partitions
-                await self._watch.retry(
+                await self._monitor.retry(
                     partial(self._read_unconsumed_records, group), group, timeout_s
                 )
 
@@ -190,7 +190,9 @@ class LogReader:
                 if partition.topic == plan.topic:
                     position = commits.get(partition, -1)
                     if not stored.start <= position <= stored.position:
-                        position = stored.position if starts_at_end(plan) else stored.start
+                        position = (
+                            stored.position if resets_offset_to_latest(plan) else stored.start
+                        )
                     await self._read_to_end(client, partition, rest := StoredRecords(position))
                     self._ledger.groups[group].ahead[partition] = rest.numbers
         return True
@@ -202,7 +204,7 @@ class LogReader:
         time: int,
         level: int | None = _WATERMARK,
     ) -> int:
-        leader = self._watch.partitions[partition].leader
+        leader = self._monitor.partitions[partition].leader
         offsets = await client.list_offsets(
             partition.topic, leader, [partition.partition], time, level
         )
@@ -219,7 +221,7 @@ class LogReader:
                 isolation="read_committed",
                 partition_bytes_max=_FETCH_BYTES,
             )
-            result = (await client.fetch(self._watch.partitions[partition].leader, request))[
+            result = (await client.fetch(self._monitor.partitions[partition].leader, request))[
                 partition
             ]
             is_gone = result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
@@ -243,8 +245,8 @@ class LogReader:
     async def _fetch_committed_offsets(
         self, group: str, client: RemoteCluster, broker: int
     ) -> dict[TopicPartition, int]:
-        coordinator = await self._watch.find_coordinator(group, client, broker)
-        if coordinator is None or coordinator in self._watch.struck:
+        coordinator = await self._monitor.find_coordinator(group, client, broker)
+        if coordinator is None or coordinator in self._monitor.struck:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         shape: Shape = {"group_id": group, "topics": None, "require_stable": False}
         response = await client.request(coordinator, ApiKey.OFFSET_FETCH, shape, 7)

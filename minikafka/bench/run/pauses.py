@@ -12,7 +12,7 @@ from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import FaultSpan, Stall
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
-from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.connectivity import Connectivity
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
@@ -41,16 +41,16 @@ class PauseCauses:
         experiment: Experiment,
         ledger: Ledger,
         faults: Sequence[FaultSpan],
-        watch: ClusterWatch,
+        monitor: ClusterMonitor,
         observations: Observations,
     ) -> None:
         self._experiment = experiment
         self._ledger = ledger
         self._faults = faults
-        self._watch = watch
+        self._monitor = monitor
         self._observations = observations
         self._partitions = {str(partition): partition for partition in ledger.ends}
-        self._controllers = [change for change in watch.changes if change.of == "controller"]
+        self._controllers = [change for change in monitor.changes if change.of == "controller"]
 
     def explain(self, stall: Stall, writes: Sequence[Stall]) -> str:
         """Return the states in which a partition spent a pause, in the order of time.
@@ -81,7 +81,7 @@ class PauseCauses:
     def _state_change_times(self, stall: Stall, spans: Sequence[_Span]) -> list[float]:
         """Return the times within a pause at which any state changed."""
         subjects = (stall.partition, "controller")
-        times = [change.at_s for change in self._watch.changes if change.of in subjects]
+        times = [change.at_s for change in self._monitor.changes if change.of in subjects]
         times += [time for span in spans for time in span[:2]]
         for fault in self._faults:
             times += [fault.at_s, fault.ended_s or math.inf, fault.in_sync_s or math.inf]
@@ -104,7 +104,7 @@ class PauseCauses:
                     yield pause.from_s, pause.to_s, "writes paused, too"
 
     def _spans_without_coordinator(self, group: str) -> Iterator[tuple[float, float, str]]:
-        changes = [*self._watch.coordinators.get(group, ()), (math.inf, None)]
+        changes = [*self._monitor.coordinators.get(group, ()), (math.inf, None)]
         for (from_s, broker), (to_s, _) in pairwise(changes):
             if broker is None:
                 text = "the group had no coordinator, because its offsets were offline"
@@ -138,7 +138,7 @@ class PauseCauses:
     ) -> Iterator[_Span]:
         """Yield the times in which a client could wait, although the partition's leader worked."""
         requests = "writes" if group is None else "fetches"
-        for (led, broker, _), (from_s, to_s) in self._watch.replaced_leaders.items():
+        for (led, broker, _), (from_s, to_s) in self._monitor.replaced_leaders.items():
             if led == partition:
                 replaced = f"broker {broker} had been replaced as the leader"
                 yield from_s, to_s, f"{replaced}, but still accepted {requests}"
@@ -153,15 +153,17 @@ class PauseCauses:
     def _active_faults_at(self, at_s: float) -> list[FaultSpan]:
         return [f for f in self._faults if f.lasts and f.at_s <= at_s < (f.ended_s or math.inf)]
 
-    def _unnoticed_crashes(self, partition: TopicPartition, at_s: float) -> Iterator[FaultSpan]:
+    def _crashes_unnoticed_by_controller(
+        self, partition: TopicPartition, at_s: float
+    ) -> Iterator[FaultSpan]:
         """Yield the crashes to which the controller had not reacted yet.
 
         Such a broker does not serve even after a restart, because its old session must expire first.
         """
-        role = self._observations.role_at(partition, at_s)
+        role = self._observations.leader_and_isr_at(partition, at_s)
         for fault in self._faults:
             if fault.do == "crash" and fault.at_s <= at_s < (fault.in_sync_s or math.inf):
-                before = self._observations.role_at(partition, fault.at_s)
+                before = self._observations.leader_and_isr_at(partition, fault.at_s)
                 still_leads = (
                     role.leader in fault.brokers and role.leader_epoch == before.leader_epoch
                 )
@@ -170,26 +172,31 @@ class PauseCauses:
 
     def _possible_controllers(self, at_s: float) -> list[int]:
         return Connectivity(self._active_faults_at(at_s)).possible_controllers(
-            self._watch.voters
+            self._monitor.voters
         )
 
     def _lacks_quorum(self, at_s: float) -> bool:
         # The voters of a cluster that does not answer DescribeQuorum are unknown.
-        return bool(self._watch.voters) and not self._possible_controllers(at_s)
+        return bool(self._monitor.voters) and not self._possible_controllers(at_s)
 
     def _explain_unavailability(
         self, partition: TopicPartition, at_s: float, group: str | None
     ) -> str | None:
         """Return what kept the leader of a partition from serving at a time."""
-        role = self._observations.role_at(partition, at_s)
+        role = self._observations.leader_and_isr_at(partition, at_s)
         links = Connectivity(
-            [*self._unnoticed_crashes(partition, at_s), *self._active_faults_at(at_s)]
+            [
+                *self._crashes_unnoticed_by_controller(partition, at_s),
+                *self._active_faults_at(at_s),
+            ]
         )
-        if self._lacks_quorum(at_s) and (role.leader is None or links.outage(role.leader)):
+        if self._lacks_quorum(at_s) and (
+            role.leader is None or links.fault_keeping_broker_down(role.leader)
+        ):
             return f"{_NO_QUORUM}, so it could not elect a leader"
         if role.leader is None:
             return "the partition had no leader"
-        if outage := links.outage(role.leader):
+        if outage := links.fault_keeping_broker_down(role.leader):
             return f"no new leader had been elected since {outage.text}"
         plans = [plan for plan in self._experiment.producers if plan.topic == partition.topic]
         if group is None and not any(plan.command or acks_of(plan) == -1 for plan in plans):

@@ -63,13 +63,15 @@ class RecordStates:
         sent = acked | stored
         for part in self._ledger.sent[producer]:
             first, end = (
-                schedule.count_in_partition(topic_partition.partition, at)
+                schedule.count_earlier_records_in_partition(topic_partition.partition, at)
                 for at in (part.start, part.stop)
             )
             sent |= NumberRanges([range(first, end)])
         planned = max(
             sent.end,
-            schedule.count_in_partition(topic_partition.partition, schedule.count_due(end_s)),
+            schedule.count_earlier_records_in_partition(
+                topic_partition.partition, schedule.count_records_due(end_s)
+            ),
         )
         unknown = sent - stored if log.doubt or log.unread else NumberRanges()
         if log.doubt is None and unknown:  # a record is lost if its own offset was read
@@ -138,7 +140,9 @@ class RecordStates:
                 count += len(states["processed"] - log.numbers[key[0]])
         return count
 
-    def count_bad_results(self, plan: ConsumerPlan) -> tuple[int, int, int]:
+    def count_missing_duplicate_unknown_outputs(
+        self, plan: ConsumerPlan
+    ) -> tuple[int, int, int]:
         """Return how many results of `writes_to` are missing, duplicated and unknown."""
         missing = duplicated = unknown = 0
         for (producer, topic_partition), states in self.reads[plan.group].items():

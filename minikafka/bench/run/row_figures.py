@@ -70,15 +70,15 @@ def build_row(
 
 
 def _set_failover_times(row: ExperimentRow) -> None:
-    def longest_time_until(name: str) -> float | None:
+    def longest_time_from_fault_to(name: str) -> float | None:
         times = ((getattr(fault, name), fault.at_s) for fault in row.faults)
         return max(
             (round(at - since, 3) for at, since in times if at is not None), default=None
         )
 
-    row.new_leader_s = longest_time_until("led_s")
-    row.new_controller_s = longest_time_until("controlled_s")
-    row.next_write_s = longest_time_until("resumed_s")
+    row.new_leader_s = longest_time_from_fault_to("led_s")
+    row.new_controller_s = longest_time_from_fault_to("controlled_s")
+    row.next_write_s = longest_time_from_fault_to("resumed_s")
     if row.faults:
         ends = [fault.in_sync_s or fault.ended_s or fault.at_s for fault in row.faults]
         row.recovered_s = max(*ends, *(role.at_s for role in row.roles))
@@ -151,7 +151,13 @@ def _compute_group_figures(
         figures.skipped = 0
         figures.states |= {"skipped": 0, "unknown": figures.unknown}
     if writers := {plan.writes_to: plan for plan in plans if plan.writes_to}:
-        counts = map(sum, zip(*map(states.count_bad_results, writers.values()), strict=True))
+        counts = map(
+            sum,
+            zip(
+                *map(states.count_missing_duplicate_unknown_outputs, writers.values()),
+                strict=True,
+            ),
+        )
         figures.results_missing, figures.results_duplicated, unknown = counts
         figures.unknown += unknown
     figures.revoked = account.revoked.total()

@@ -18,7 +18,7 @@ from minikafka.bench.results import ExperimentRow
 from minikafka.bench.run.admin_requests import create_topic, fill_topic
 from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.causes import Observations
-from minikafka.bench.run.cluster_watch import ClusterWatch
+from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.ledger import Ledger
@@ -32,7 +32,7 @@ from minikafka.bench.run.stories import (
     describe_implicit_settings,
     describe_measurement_limits,
     describe_overload,
-    unused_keys,
+    describe_unused_settings,
 )
 from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.config import config_text
@@ -127,7 +127,7 @@ class _Run:
         self._cluster = cluster
         self._progress = progress
         self._is_virtual = not isinstance(environment, Path)
-        self._watch = watch = ClusterWatch(cluster.servers, security)
+        self._monitor = watch = ClusterMonitor(cluster.servers, security)
         self._ledger = ledger = Ledger(experiment)
         self._load = Load(experiment, cluster, watch, ledger, environment)
         self._undo = UndoLog(experiment, cluster, watch, progress)
@@ -139,8 +139,8 @@ class _Run:
 
     async def execute(self) -> ExperimentRow:
         try:
-            await self._prepare()
-            await self._measure()
+            await self._set_up_topics_and_clients()
+            await self._run_load_and_faults()
             self._progress("counting the records")
             return await self._collect_results()
         except ExceptionGroup as group:
@@ -160,22 +160,22 @@ class _Run:
         await self._faults.wait_for_pending_changes()
         await self._load.close()
         await self._undo.undo_all()
-        await self._watch.close()
+        await self._monitor.close()
 
     async def _collect_results(self) -> ExperimentRow:
         experiment = self._experiment
         ledger = self._ledger
         plan = self._experiment.cluster
-        roles = list(self._watch.changes)
+        roles = list(self._monitor.changes)
         spans = self._faults.spans
         end_s = self._load.end_s
         is_old = str(plan.version).startswith(("2.", "3.", "4.0")) or plan.version == 4
         has_elr = not (self._cluster.is_kept or is_old)
         observations = Observations(
-            experiment, ledger, roles, spans, self._watch.topic_configs, has_elr=has_elr
+            experiment, ledger, roles, spans, self._monitor.topic_configs, has_elr=has_elr
         )
-        await self._reader.read_remaining_records(observations.may_have_lost_committed)
-        ledger.close_stalls(end_s)
+        await self._reader.read_remaining_records(observations.may_have_lost_committed_records)
+        ledger.record_unfinished_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
         row = build_row(experiment, ledger, states, end_s, roles, spans)
         row.not_covered = self._faults.skipped_fault_reasons()
@@ -186,10 +186,14 @@ class _Run:
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,
-            *unused_keys(experiment),
+            *describe_unused_settings(experiment),
         ]
         pauses = PauseCauses(
-            experiment, ledger, self._faults.spans_until_repair(), self._watch, observations
+            experiment,
+            ledger,
+            self._faults.fault_spans_until_repair(),
+            self._monitor,
+            observations,
         )
         writes = [stall for stall in row.stalls if stall.group is None]
         for stall in row.stalls:
@@ -197,9 +201,9 @@ class _Run:
         add_explanations(row, experiment, ledger, states, observations)
         return row
 
-    async def _prepare(self) -> None:
+    async def _set_up_topics_and_clients(self) -> None:
         experiment = self._experiment
-        watch = self._watch
+        watch = self._monitor
         self._progress("starting")
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
         await watch.restart_polling()
@@ -229,7 +233,7 @@ class _Run:
         self._conditions = list(
             describe_implicit_settings(experiment, await watch.configs(None), configs)
         )
-        await self._load.prepare()
+        await self._load.connect_clients()
 
     def _limit_retention(self) -> None:
         """Let a topic in memory delete old records if the load would fill the memory."""
@@ -264,12 +268,12 @@ class _Run:
                 names += step.arguments["config"]
         return any(name.removeprefix("log.") in _RETENTION for name in names)
 
-    async def _measure(self) -> None:
+    async def _run_load_and_faults(self) -> None:
         experiment = self._experiment
-        watch = self._watch
+        watch = self._monitor
         load = self._load
         watch.mark_load_start()
-        load.begin()
+        load.start_sending()
         # Only the brokers of this process count, and in virtual time nothing does.
         plan = experiment.cluster
         is_here = not (self._is_virtual or plan.processes or self._cluster.is_kept)
@@ -279,10 +283,10 @@ class _Run:
         async with asyncio.TaskGroup() as group:
             expiring = [name for name in experiment.topics if self._has_retention_config(name)]
             readers = (
-                self._reader.poll_command_offsets(),
+                self._reader.poll_offsets_of_external_clients(),
                 self._reader.poll_last_stable_offsets(),
-                self._reader.tail_expiring_topics(expiring),
-                self._supervise_and_sample(),
+                self._reader.read_records_before_they_expire(expiring),
+                self._supervise_clients_and_sample_lag(),
             )
             background_tasks = [group.create_task(reader) for reader in readers]
             faults = group.create_task(self._faults.run())
@@ -296,7 +300,7 @@ class _Run:
             self._cpu_s = cpu_s() - began_s
             self._late_s = max(self._late_s, self._processor_wait_s() - waited_s)
             await asyncio.wait([faults])
-            await self._drain()
+            await self._wait_for_clients_to_finish()
             for task in background_tasks:
                 task.cancel()
 
@@ -305,31 +309,31 @@ class _Run:
             0.0 if self._is_virtual else sum(cpu_wait_seconds_by_thread([os.getpid()]).values())
         )
 
-    async def _supervise_and_sample(self) -> None:
+    async def _supervise_clients_and_sample_lag(self) -> None:
         shown = -1
         while True:
             await self._load.supervise_clients()
             self._faults.end_exhausted_faults()
-            now_s = self._watch.now_s()
+            now_s = self._monitor.now_s()
             spans = self._faults.spans
             self._ledger.sample_lags(now_s)
             if int(now_s) != shown:
                 shown = int(now_s)
                 self._progress(f"{shown} s" + (f": {spans[-1].text}" if spans else ""))
             await asyncio.sleep(_TICK_S)
-            late_s = self._watch.now_s() - now_s - _TICK_S
+            late_s = self._monitor.now_s() - now_s - _TICK_S
             self._late_s += late_s if late_s > _STALL_S and now_s < self._load.end_s else 0.0
 
-    async def _drain(self) -> None:
+    async def _wait_for_clients_to_finish(self) -> None:
         load = self._load
         ledger = self._ledger
         await self._faults.repair_all()
-        arrival_s = self._watch.now_s() + self._faults.in_transit_s()
+        arrival_s = self._monitor.now_s() + self._faults.max_request_transit_s()
         producers = [e for e in load.clients.values() if isinstance(e.plan, ProducerPlan)]
         await load.wait_until(
             lambda: not any(client.is_running for client in producers), FLUSH_S + 5
         )
-        await asyncio.sleep(max(0.0, arrival_s - self._watch.now_s()))
+        await asyncio.sleep(max(0.0, arrival_s - self._monitor.now_s()))
         await self._reader.wait_for_final_logs()
         consumers = self._experiment.consumers
         results = {plan.writes_to for plan in consumers if plan.writes_to}

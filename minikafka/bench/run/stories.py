@@ -7,7 +7,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, pairwise
 from typing import Literal, NamedTuple
 
-from minikafka.bench.clients.client_configs import acks_of, is_transactional, setting_of
+from minikafka.bench.clients.client_configs import (
+    acks_of,
+    client_setting_value,
+    is_transactional,
+)
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.clients.producing import LATE_S
 from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
@@ -64,7 +68,7 @@ def add_explanations(
     for index, plan in enumerate(experiment.producers):
         for of in () if plan.command else ("duplicated", "reordered"):
             if getattr(row.producers[plan.name], of):
-                row.causes.append(observations.explain_retry(of, index))
+                row.causes.append(observations.explain_duplicates_or_reordering(of, index))
     for name, streams in states.reads.items():
         skips = (
             observations.explain_skips(name, key, own["skipped"])
@@ -76,7 +80,7 @@ def add_explanations(
         _lost_record_story(row, experiment, ledger, losses[0])
         if losses
         else _duplicate_record_story(row, experiment, ledger)
-        or _skip_or_repeat_story(row, experiment, ledger, states)
+        or _skipped_or_repeated_record_story(row, experiment, ledger, states)
     )
     parts = list(_describe_writes(row, ledger)) if experiment.producers else []
     parts += _describe_backlogs(experiment, ledger)
@@ -111,9 +115,9 @@ def _first_loss_per_cause(
     return sorted(first_losses.values(), key=lambda loss: loss.cause.kind != "ruled out")
 
 
-def _describe_causes(row: ExperimentRow, of: str, group: str | None = None) -> str:
+def _describe_causes(row: ExperimentRow, outcome: str, group: str | None = None) -> str:
     """Return the end of a sentence about an outcome: its causes, their evidence and their cures."""
-    causes = [cause for cause in row.causes if (cause.of, cause.group) == (of, group)]
+    causes = [cause for cause in row.causes if (cause.of, cause.group) == (outcome, group)]
     reasons = ", and because ".join(
         dict.fromkeys(cause.reason for cause in causes if cause.reason)
     )
@@ -242,17 +246,19 @@ def _describe_group_delays(
 
 
 def _role_changes_between(
-    row: ExperimentRow, of: str, from_s: float, to_s: float
+    row: ExperimentRow, partition_name: str, from_s: float, to_s: float
 ) -> list[RoleChange]:
     """Return the state of a partition at a time, and its changes until another."""
-    changes = [change for change in row.roles if change.of == of]
+    changes = [change for change in row.roles if change.of == partition_name]
     first = max(0, sum(change.at_s <= from_s for change in changes) - 1)
     return [
         change for change in changes[first:] if change.at_s <= to_s or change is changes[first]
     ]
 
 
-def _events_between(row: ExperimentRow, of: str, from_s: float, to_s: float) -> Story:
+def _events_between(
+    row: ExperimentRow, partition_name: str, from_s: float, to_s: float
+) -> Story:
     """Return the faults and the new leaders of a partition in a time."""
     steps: Story = [
         (fault.at_s, _to_sentence(fault.text))
@@ -260,11 +266,16 @@ def _events_between(row: ExperimentRow, of: str, from_s: float, to_s: float) -> 
         if fault.at_s <= to_s
         and (fault.at_s >= from_s or (fault.ended_s is not None and fault.ended_s >= from_s))
     ]
-    changes = _role_changes_between(row, of, from_s, to_s)
+    changes = _role_changes_between(row, partition_name, from_s, to_s)
     for old, new in pairwise(changes):
         if new.leader != old.leader:
-            text = f"Broker {new.leader} became the leader of {of}."
-            steps.append((new.at_s, text if new.leader is not None else f"{of} had no leader."))
+            text = f"Broker {new.leader} became the leader of {partition_name}."
+            steps.append(
+                (
+                    new.at_s,
+                    text if new.leader is not None else f"{partition_name} had no leader.",
+                )
+            )
     return steps[:_STEPS_MAX]
 
 
@@ -288,10 +299,10 @@ def _build_story(
     )
 
 
-def _record_label(experiment: Experiment, key: StreamKey, number: int) -> str:
+def _record_label(experiment: Experiment, key: StreamKey, record_number: int) -> str:
     if key[0] < 0:
-        return f"The record at offset {number} of {key[1]}"
-    return f"Record {number} of {experiment.producers[key[0]].name} in {key[1]}"
+        return f"The record at offset {record_number} of {key[1]}"
+    return f"Record {record_number} of {experiment.producers[key[0]].name} in {key[1]}"
 
 
 def _lost_record_story(
@@ -344,26 +355,26 @@ def _duplicate_record_story(
     return None
 
 
-def _skip_or_repeat_story(
+def _skipped_or_repeated_record_story(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger, states: RecordStates
 ) -> RowStory | None:
-    def planned_send_step(key: StreamKey, number: int) -> tuple[float, Story]:
+    def describe_planned_send(key: StreamKey, record_number: int) -> tuple[float, Story]:
         if key not in ledger.streams:
             return 0.0, []
-        planned_s = ledger.streams[key].planned_s(number)
+        planned_s = ledger.streams[key].planned_s(record_number)
         return planned_s, [(planned_s, "The producer was due to send the record.")]
 
     for group, account in ledger.groups.items():
         for key, own in states.reads[group].items() if row.groups[group].skipped else ():
             if (first := next(iter(own["skipped"]), None)) is not None:
-                from_s, steps = planned_send_step(key, first.start)
+                from_s, steps = describe_planned_send(key, first.start)
                 steps += _events_between(row, str(key[1]), from_s - _AROUND_S, from_s + 10)
                 steps.append((None, f"{group} is past the record's offset in {key[1]}."))
                 title = f"{_record_label(experiment, key, first.start)} was skipped by {group}"
                 return _build_story(row, "skipped", title, steps, group)
         if account.first_repeat is not None:
             key, number, at_s, member = account.first_repeat
-            from_s, steps = planned_send_step(key, number)
+            from_s, steps = describe_planned_send(key, number)
             steps += _events_between(row, str(key[1]), from_s, at_s)
             steps.append((at_s, f"{member} processed the record a second time."))
             title = f"{_record_label(experiment, key, number)} was processed twice by {group}"
@@ -383,7 +394,11 @@ def describe_implicit_settings(
     if shorter and experiment.faults:
         yield f"Failovers are faster than with Kafka's defaults, because of {format_list(shorter)}."
     for plan in experiment.producers:
-        if not plan.command and setting_of(plan, "acks") is None and acks_of(plan) == 1:
+        if (
+            not plan.command
+            and client_setting_value(plan, "acks") is None
+            and acks_of(plan) == 1
+        ):
             yield f"{plan.name} has acks=1, the default of {plan.client}."
     for group in experiment.consumers:
         if group.writes_to and group.client == "aiokafka" and not is_transactional(group):
@@ -424,7 +439,7 @@ def describe_measurement_limits(
             yield f"{limit} used {status.cpu:.0%} of a core. {fix}"
 
 
-def unused_keys(experiment: Experiment) -> Iterator[str]:
+def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
     """Yield a note for the keys that had no effect. A file may serve both kinds of cluster."""
     plan = experiment.cluster
     default = ClusterPlan()

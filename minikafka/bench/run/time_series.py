@@ -126,7 +126,7 @@ class TimeSeries:
             [latency.p99 for latency in latencies],
             {name: [round(s.processed[name] / step_s, 1) for s in steps] for name in groups},
             {name: [step.lag.get(name) for step in steps] for name in groups},
-            _smallest_isrs(roles, step_s, len(steps)),
+            _smallest_isr_size_per_step(roles, step_s, len(steps)),
         )
 
     def _step_at(self, at_s: float) -> _Step:
@@ -139,7 +139,9 @@ class TimeSeries:
         return self._steps[index]
 
 
-def _smallest_isrs(roles: Sequence[RoleChange], step_s: float, count: int) -> list[int | None]:
+def _smallest_isr_size_per_step(
+    roles: Sequence[RoleChange], step_s: float, count: int
+) -> list[int | None]:
     changes = [change for change in reversed(roles) if change.of != "controller"]
     sizes: dict[str, int] = {}
     smallest = []

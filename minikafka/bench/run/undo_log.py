@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.run import admin_requests as admin
-from minikafka.bench.run.cluster_watch import ClusterWatch
-from minikafka.bench.run.clusters import BenchCluster, command_for
+from minikafka.bench.run.cluster_watch import ClusterMonitor
+from minikafka.bench.run.clusters import BenchCluster, shell_command_for_fault
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Fault
 
@@ -39,12 +39,12 @@ class UndoLog:
         self,
         experiment: Experiment,
         cluster: BenchCluster,
-        watch: ClusterWatch,
+        monitor: ClusterMonitor,
         announce: Callable[[list[str]], None],
     ) -> None:
         self._experiment = experiment
         self._cluster = cluster
-        self._watch = watch
+        self._monitor = monitor
         self._announce = announce
         self._open: dict[object, _Change] = {}
         self._replicas: dict[TopicPartition, tuple[int, ...]] = {}
@@ -55,7 +55,7 @@ class UndoLog:
         """Refuse topics and groups that are in use, and remember the cluster's layout."""
         if not self._cluster.is_kept:
             return
-        watch = self._watch
+        watch = self._monitor
         groups = [plan.group for plan in self._experiment.consumers]
         states = {group: await admin.group_state(watch, group) for group in groups}
         for group, state in states.items():
@@ -79,13 +79,13 @@ class UndoLog:
         """Plan the deletion of a topic."""
         tool = f"minikafka topics delete {shlex.quote(topic)} -b {self._servers}"
         text = f"The topic {topic} may still exist. Run: {tool}"
-        self._add(topic, _DATA, text, partial(admin.delete_topic, self._watch, topic))
+        self._add(topic, _DATA, text, partial(admin.delete_topic, self._monitor, topic))
 
     def plan_fault_repair(self, key: object, fault: Fault, repair: Fault) -> None:
         """Plan the repair of a fault, and the return of the leaders that it may displace."""
         if not self._cluster.is_kept:
             return
-        command = command_for(self._experiment.cluster, repair)
+        command = shell_command_for_fault(self._experiment.cluster, repair)
         text = f"This fault may still last: {fault}. Run: {command}"
         self._add(key, _FAULT, text, partial(self._cluster.apply_fault, repair))
         tool = f"kafka-leader-election.sh --bootstrap-server {self._servers} --all-topic-partitions"
@@ -96,8 +96,8 @@ class UndoLog:
         """Plan the return of a partition that other applications share."""
 
         async def restore() -> None:
-            await admin.reassign(self._watch, partition, replicas)
-            await admin.elect_preferred(self._watch, {partition: replicas})
+            await admin.reassign(self._monitor, partition, replicas)
+            await admin.elect_preferred(self._monitor, {partition: replicas})
 
         if replicas := self._replicas.get(partition, ()):
             fix = "Restore them with kafka-reassign-partitions.sh."
@@ -111,7 +111,7 @@ class UndoLog:
     def mark_undone(self, key: object) -> None:
         """Withdraw a change: a fault by its key, or a topic by its name."""
         if self._open.pop(key, None) is not None:
-            self._announce_open_changes()
+            self._report_changes_not_yet_undone()
 
     async def undo_all(self) -> None:
         """Undo all open changes, the latest one of a stage first. A failure stops no other."""
@@ -119,7 +119,7 @@ class UndoLog:
         latest_first = list(self._open.items())[::-1]
         for key, change in sorted(latest_first, key=lambda item: item[1].stage):
             if change.stage > _FAULT and not is_broken:
-                self._watch.struck.clear()
+                self._monitor.struck.clear()
             try:
                 if change.stage < _LAYOUT or not is_broken:
                     await change.undo()
@@ -131,18 +131,18 @@ class UndoLog:
                 )
 
     async def _restore_leaders(self) -> None:
-        await self._watch.wait_in_sync()
+        await self._monitor.wait_in_sync()
         if self._preferred:
-            await admin.elect_preferred(self._watch, self._preferred)
+            await admin.elect_preferred(self._monitor, self._preferred)
 
     def _add(
         self, key: object, stage: int, text: str, undo: Callable[[], Awaitable[object]]
     ) -> None:
         if self._cluster.is_kept:
             self._open[key] = _Change(stage, text, undo)
-            self._announce_open_changes()
+            self._report_changes_not_yet_undone()
 
-    def _announce_open_changes(self) -> None:
+    def _report_changes_not_yet_undone(self) -> None:
         self._announce(
             [change.text for change in sorted(self._open.values(), key=lambda c: c.stage)]
         )

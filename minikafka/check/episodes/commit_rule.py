@@ -17,7 +17,7 @@ HELD_COMMITS_MAX = 100
 """The same holds for further commits of an episode, because each reading covers all results."""
 
 
-class CommitRule:
+class EarlyCommitDetector:
     """Finds the committed records of an episode that have no result.
 
     Attributes:
@@ -32,11 +32,11 @@ class CommitRule:
         self._offsets: dict[tuple[str, int], int] = {}
         self.on_commit: Callable[[], Awaitable[None]] | None = None
 
-    def excuse_earlier_records(self) -> None:
+    def ignore_records_written_so_far(self) -> None:
         """Apply the rule only to records that are written from now on."""
         self._earlier = set(self._run.recorder.inputs)
 
-    def committed_without_result(self) -> list[str]:
+    def committed_records_lacking_results(self) -> list[str]:
         """Return the committed records that had no result at the last reading.
 
         If results have no ids, these are all committed records of the episode.
@@ -60,14 +60,16 @@ class CommitRule:
             or self._run.recorder.is_committed(position)
         )
 
-    async def is_broken(self) -> bool:
+    async def has_commit_without_result(self) -> bool:
         """Return True if a committed record still has no result after the results are read again."""
-        suspects = set(self.committed_without_result())
+        suspects = set(self.committed_records_lacking_results())
         if suspects:
             await self._run.results.read()
-        return not suspects.isdisjoint(self.committed_without_result())
+        return not suspects.isdisjoint(self.committed_records_lacking_results())
 
-    async def watch(self, is_armed: Callable[[], bool], on_broken: Callable[[], None]) -> None:
+    async def watch_commits(
+        self, is_armed: Callable[[], bool], on_broken: Callable[[], None]
+    ) -> None:
         """Test the rule at each commit until it is broken.
 
         The response to the commit waits, so that the program cannot outrun `on_broken`.
@@ -99,7 +101,7 @@ class CommitRule:
                     self._read_offsets()
                     if self.on_commit is not None:
                         await self.on_commit()
-                if is_armed() and await self.is_broken() and is_armed():
+                if is_armed() and await self.has_commit_without_result() and is_armed():
                     on_broken()
                     return
                 pause_s = max(READING_MAX_S, run.recorder.now() - began_s)

@@ -18,11 +18,11 @@ from minikafka.check.episode import (
     STEADY_INPUT,
     Episode,
     SinkName,
-    generated_episode,
+    build_write_fault_episode,
 )
 from minikafka.check.input_records import CheckInput, find_record_ids
 from minikafka.check.process.relay import relay_name
-from minikafka.check.process.relay_advice import relay_advice
+from minikafka.check.process.relay_advice import suggest_database_proxy_option
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, RECEIVER
 from minikafka.core.base.words import format_list
@@ -48,7 +48,7 @@ _DEFAULT_AT: Mapping[str, tuple[str, ...]] = {
 """The combinations that make up for what the other episodes cannot do at a kind of sink."""
 
 
-class EpisodeChoice:
+class FaultEpisodeSelector:
     """The episodes that fit a program.
 
     Args:
@@ -75,11 +75,13 @@ class EpisodeChoice:
             _inapplicable_faults(options, check_input, baseline, is_single=is_single)
         )
         self.left_out: dict[str, str] = {}
-        self.named = [episode for episode in NAMED if self._accept_or_note_omission(episode)]
+        self.named = [
+            episode for episode in NAMED if self._accept_episode_or_record_skip(episode)
+        ]
         self.generated = list(self._generate_episodes())
         if (
             self.named
-            and (advice := self._uncontrolled_store_advice())
+            and (advice := self._suggest_proxy_for_external_store())
             and "store-down" in options.faults
         ):
             # Even if the fault has other sinks, the verdict must name the one that it lacks.
@@ -94,7 +96,7 @@ class EpisodeChoice:
         if "store-error" in options.fault and all(s.kind != "relay" for s in self._sinks):
             self.left_out[FAULTS["store-error"]] = "it needs {via:HOST:PORT}"
 
-    def _accept_or_note_omission(self, episode: Episode) -> bool:
+    def _accept_episode_or_record_skip(self, episode: Episode) -> bool:
         """Return True if an episode fits. Otherwise, add it to `left_out` if that matters."""
         if episode.fault not in self._options.faults:
             return False
@@ -120,19 +122,17 @@ class EpisodeChoice:
     def _can_answer_with_error(self, sink: SinkName) -> bool:
         return sink.kind != "relay" or sink.name in self._baseline.usage.known_protocols
 
-    def _uncontrolled_store_advice(self) -> str:
+    def _suggest_proxy_for_external_store(self) -> str:
         """Return advice if the program writes to a store that the check cannot disturb."""
         options = self._options
         usage = self._baseline.usage
-        for host, port in options.relayed.values():
+        for host, port in options.proxied_servers.values():
             if relay_name(host, port) not in usage.stores:
                 return f"the program sent nothing through {{via:{host}:{port}}}"
         if COMMAND in self._baseline.sinks and not usage.stores and not usage.in_memory:
-            return f"the check cannot disturb the store of the results; {relay_advice(options)}"
+            return f"the check cannot disturb the store of the results; {suggest_database_proxy_option(options)}"
         if usage.servers:
-            return (
-                f"the program also uses {format_list(usage.servers)}; {relay_advice(options)}"
-            )
+            return f"the program also uses {format_list(usage.servers)}; {suggest_database_proxy_option(options)}"
         return ""
 
     def _explain_missing_sink(self, episode: Episode) -> str | None:
@@ -140,8 +140,8 @@ class EpisodeChoice:
         is_log = self._baseline.has_only_log_sinks
         if episode.name == "stop" or (episode.name == "kill-after-result" and is_log):
             return None
-        if "relay" in NAMED[episode] and self._uncontrolled_store_advice():
-            return self._uncontrolled_store_advice()
+        if "relay" in NAMED[episode] and self._suggest_proxy_for_external_store():
+            return self._suggest_proxy_for_external_store()
         if episode.kill_step and not is_log:
             return "the check cannot see when the program writes one"
         return ""
@@ -159,13 +159,13 @@ class EpisodeChoice:
         if not self.named:
             return self.generated[seed % len(self.generated)]._replace(seed=seed)
         if 0 <= seed < len(self.named):
-            return self._variant_for_cycle(self.named[seed], 0)._replace(seed=seed)
+            return self._vary_episode_for_repetition(self.named[seed], 0)._replace(seed=seed)
         cycles, index = divmod(seed - len(self.named), len(self._recurring_episodes))
-        return self._variant_for_cycle(
+        return self._vary_episode_for_repetition(
             self._recurring_episodes[index], abs(cycles + 1)
         )._replace(seed=seed)
 
-    def _variant_for_cycle(self, episode: Episode, cycle: int) -> Episode:
+    def _vary_episode_for_repetition(self, episode: Episode, cycle: int) -> Episode:
         name = f"{episode.name}.{cycle + 1}" if cycle else episode.name
         sinks = self._sinks_for(episode)
         if not sinks:
@@ -175,7 +175,7 @@ class EpisodeChoice:
         fate = "outage" if episode.name == "refuse" and turn else episode.fate
         return episode._replace(name=name, fate=fate, sink=sinks[index], turn=turn)
 
-    def _episode_in_later_cycle(self, episode: Episode, cycle: int) -> Episode:
+    def _choose_episode_for_later_repetition(self, episode: Episode, cycle: int) -> Episode:
         repeated = self._recurring_episodes
         seed = len(self.named) + (cycle - 1) * len(repeated) + repeated.index(episode)
         return self.episode_for_seed(seed)
@@ -183,13 +183,13 @@ class EpisodeChoice:
     # --- combinations ----------------------------------------------------------------------------
 
     def _generate_episodes(self) -> Iterator[Episode]:
-        if "kill" in self._options.faults and self._baseline.shows_early_commits:
+        if "kill" in self._options.faults and self._baseline.can_detect_early_commits:
             yield STEADY_INPUT
         seeds = {e.fault: seed for seed, e in reversed(list(enumerate(self.named)))}
         for position, event, fate in product(POSITIONS, ("", *SECOND_EVENTS), FATES):
-            parts = generated_episode(fate, position, event)
+            parts = build_write_fault_episode(fate, position, event)
             for cycle in range(len(self._sinks_for(parts))):
-                episode = self._variant_for_cycle(parts, cycle)
+                episode = self._vary_episode_for_repetition(parts, cycle)
                 if self._is_applicable(episode):
                     yield episode._replace(seed=seeds.get(episode.fault, 0))
 
@@ -239,7 +239,7 @@ class EpisodeChoice:
         first_cycle = range(len(self.named))
         episodes = list(map(self.episode_for_seed, first_cycle))
         episodes += [
-            self._episode_in_later_cycle(episode, cycle)
+            self._choose_episode_for_later_repetition(episode, cycle)
             for episode in self._recurring_episodes
             for cycle in range(1, len(self._sinks_for(episode)))
         ]
@@ -264,7 +264,8 @@ class EpisodeChoice:
         if number.isdecimal() and int(number) > 1:
             later = (episode for episode in self._recurring_episodes if episode.name == base)
             fitting += [
-                self._episode_in_later_cycle(episode, int(number) - 1) for episode in later
+                self._choose_episode_for_later_repetition(episode, int(number) - 1)
+                for episode in later
             ]
         by_name = {episode.name: episode for episode in fitting}
         if name not in by_name:
@@ -274,9 +275,9 @@ class EpisodeChoice:
             )
         return by_name[name]
 
-    def must_survive(self, episode: Episode) -> bool:
+    def do_findings_fail_check(self, episode: Episode) -> bool:
         """Return False if a finding in the episode is only a remark."""
-        if self._options.asks_for(episode.fault):
+        if self._options.is_fault_requested(episode.fault):
             return True
         if episode.fault == "abort-input":
             return self._baseline.usage.transactional

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
+from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.run_context import BROKERS
 from minikafka.check.process.sinks import Disturbance, fault_rule
 from minikafka.cluster.internals import image_of
 
 
-def commit_refusal_fault(
-    stage: Stage, is_due: Callable[[], bool] = lambda: True
+def reject_one_commit_during_block(
+    stage: EpisodeContext, is_due: Callable[[], bool] = lambda: True
 ) -> Disturbance:
     """Refuse one commit during the block, as a coordinator does when the group rebalances."""
     is_transactional = stage.usage.transactional
@@ -29,16 +29,18 @@ def commit_refusal_fault(
     return fault_rule(stage.run.cluster, api, error=error, times=1, when=refuse_if_due)
 
 
-async def refuse_commit(stage: Stage) -> bool:
+async def refuse_commit(stage: EpisodeContext) -> bool:
     """Refuse a commit, and let the program react."""
-    with commit_refusal_fault(stage) as has_fired:
+    with reject_one_commit_during_block(stage) as has_fired:
         stage.has_fired = has_fired
-        await stage.write_until(has_fired, waits_s=(stage.usage.commit_s or 0.0) + 1)
+        await stage.write_input_until_fault_fires(
+            has_fired, waits_s=(stage.usage.commit_s or 0.0) + 1
+        )
     await stage.wait_until_idle()
     return has_fired()
 
 
-async def cut_power_of_leader(stage: Stage) -> bool:
+async def cut_power_of_leader(stage: EpisodeContext) -> bool:
     """Let the leader of a partition with results lose power before its followers have them."""
     assert stage.episode.sink is not None
     run = stage.run
@@ -60,7 +62,7 @@ async def cut_power_of_leader(stage: Stage) -> bool:
         delay=0.001,
         after=True,
     ) as has_fired:
-        did_fire = await stage.write_until(has_fired)
+        did_fire = await stage.write_input_until_fault_fires(has_fired)
         await run.sleep(WORK_S)
     await cluster.crash(leader, "power")
     text = f"broker {leader}, the leader of {topic}-{partition}, lost power"
@@ -76,7 +78,7 @@ async def cut_power_of_leader(stage: Stage) -> bool:
     return did_fire
 
 
-async def move_input_leaders(stage: Stage) -> bool:
+async def move_input_leaders(stage: EpisodeContext) -> bool:
     """Give each input partition another leader, and let the consumer find it."""
     run = stage.run
     has_moved = False
@@ -87,18 +89,20 @@ async def move_input_leaders(stage: Stage) -> bool:
             has_moved = True
     if has_moved:
         run.recorder.add("event", text="the input partitions got new leaders")
-        await run.feed.write(min(stage.portions.during, stage.spare_count), at_once=False)
+        await run.feed.write(
+            min(stage.portions.during, stage.records_available_for_fault), as_batches=False
+        )
         await stage.wait_until(lambda: run.progress.has_caught_up, TIMER_S / 2)
     return has_moved
 
 
-async def restart_brokers(stage: Stage) -> bool:
+async def restart_brokers(stage: EpisodeContext) -> bool:
     """Shut each broker down cleanly and start it again, while the program works."""
     run = stage.run
     if not stage.has_input:
-        await stage.write_until_step("sent")
+        await stage.write_input_until_step("sent")
     for broker in run.cluster.brokers:
-        await run.feed.write(max(1, stage.portions.backlog // BROKERS), at_once=False)
+        await run.feed.write(max(1, stage.portions.backlog // BROKERS), as_batches=False)
         await run.cluster.stop(broker)
         await run.cluster.restart(broker)
         run.recorder.add("disrupted", text=f"broker {broker} was shut down and started again")
@@ -108,19 +112,19 @@ async def restart_brokers(stage: Stage) -> bool:
     return True
 
 
-async def write_aborted_record(stage: Stage) -> bool:
+async def write_aborted_record(stage: EpisodeContext) -> bool:
     """Begin the backlog with a record that only a consumer with `read_uncommitted` receives."""
     await stage.run.feed.write_aborted()
     await stage.run.feed.write(stage.portions.backlog)
     return True
 
 
-async def write_bad_record(stage: Stage) -> bool:
+async def write_bad_record(stage: EpisodeContext) -> bool:
     """Begin the backlog with a record that the program cannot parse."""
     feed = stage.run.feed
     if not feed.left:
         return False
     stage.run.view.awaits_retries = False  # no retry can parse it
-    await feed.write_unparsable(feed.left[0])
+    await feed.write_unparsable_record(feed.left[0])
     await feed.write(stage.portions.backlog)
     return True

@@ -8,22 +8,22 @@ from functools import partial
 
 from minikafka.check.application_run import CONFIRMING_KILL
 from minikafka.check.episodes import kafka_events, process_events
-from minikafka.check.episodes.stage import Stage
-from minikafka.check.episodes.write_faults import disturb_writes, join_second_instance
-from minikafka.check.process.calm_feed import FEED_S, feed_gradually
+from minikafka.check.episodes.stage import EpisodeContext
+from minikafka.check.episodes.write_faults import inject_write_fault, join_second_instance
+from minikafka.check.process.calm_feed import FEED_S, write_input_gradually
 from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.process.program_run import ProgramRun
 
-EVENTS: Mapping[str, Callable[[Stage], Awaitable[bool]]] = {
+EVENTS: Mapping[str, Callable[[EpisodeContext], Awaitable[bool]]] = {
     "kill-before-fetch": process_events.kill_before_fetch,
     "kill-after-fetch": process_events.kill_after_fetch,
     "kill-after-result": process_events.kill_after_result,
-    "kill-before-commit": partial(process_events.kill_at_commit, after=False),
-    "kill-after-commit": partial(process_events.kill_at_commit, after=True),
-    "steady-input": process_events.feed_at_commits,
+    "kill-before-commit": partial(process_events.kill_at_commit, after_request_applied=False),
+    "kill-after-commit": partial(process_events.kill_at_commit, after_request_applied=True),
+    "steady-input": process_events.write_input_during_commits,
     "stop": process_events.terminate_while_processing,
-    "lost-disk": process_events.lose_disk,
-    "pause": process_events.pause_past_session,
+    "lost-disk": process_events.kill_and_delete_program_files,
+    "pause": process_events.pause_until_session_expires,
     "second-instance": join_second_instance,
     "refuse-commit": kafka_events.refuse_commit,
     "power": kafka_events.cut_power_of_leader,
@@ -49,7 +49,7 @@ class EpisodePlayer:
         waiting = list(run.plan.episodes)
         while waiting:
             run.episode = waiting[0]
-            stage = Stage(run, waiting[0], len(waiting))
+            stage = EpisodeContext(run, waiting[0], len(waiting))
             if run.played and len(run.feed.left) < stage.portions.total:
                 break
             run.played.append(stage.report)
@@ -66,20 +66,20 @@ class EpisodePlayer:
             run.progress.canaries = run.feed.latest
         run.feed.end_input()
 
-    async def _play_episode(self, stage: Stage) -> None:
+    async def _play_episode(self, stage: EpisodeContext) -> None:
         run = self._run
         episode = stage.episode
         if stage.portions.before:
-            await feed_gradually(run, stage.portions.before, FEED_S / 3)
+            await write_input_gradually(run, stage.portions.before, FEED_S / 3)
             await stage.wait_until_idle()
-            stage.rule.excuse_earlier_records()
-        watching = asyncio.create_task(self._watch_commits(stage))
+            stage.rule.ignore_records_written_so_far()
+        watching = asyncio.create_task(self._kill_program_on_early_commit(stage))
         try:
             if episode.fate:
-                await disturb_writes(stage)
+                await inject_write_fault(stage)
             elif await EVENTS[episode.event](stage):
                 stage.report.faults.insert(0, episode.description)
-            await run.feed.write(stage.portions.during, at_once=False)
+            await run.feed.write(stage.portions.during, as_batches=False)
             if not watching.done():
                 await stage.wait_until_idle(lambda: not run.progress.records_lacking_results())
             if watching.done():
@@ -89,13 +89,13 @@ class EpisodePlayer:
         stage.report.output = stage.report.output or run.supervisor.output()
         await run.wait_until_fetching()
         count = stage.portions.during if run.plan.is_shared else len(run.feed.left)
-        await run.feed.write(count, at_once=False)
+        await run.feed.write(count, as_batches=False)
         run.progress.canaries = run.feed.latest
 
-    async def _watch_commits(self, stage: Stage) -> None:
+    async def _kill_program_on_early_commit(self, stage: EpisodeContext) -> None:
         """Kill the program at a commit that breaks the rule, to see whether the record is lost."""
         episode = stage.episode
-        if not stage.baseline.shows_early_commits or episode.fault == "stop":
+        if not stage.baseline.can_detect_early_commits or episode.fault == "stop":
             return  # a kill would take the place of SIGTERM
 
         def active_write_fault() -> str:
@@ -121,9 +121,9 @@ class EpisodePlayer:
             else:
                 stage.report.has_suspicion = True
 
-        await stage.rule.watch(should_check_commits, confirm_loss_by_kill)
+        await stage.rule.watch_commits(should_check_commits, confirm_loss_by_kill)
 
-    async def _await_recovery(self, stage: Stage) -> bool:
+    async def _await_recovery(self, stage: EpisodeContext) -> bool:
         """Wait for the program to recover, and return True if it can start another episode."""
         run = self._run
         progress = run.progress
@@ -137,8 +137,14 @@ class EpisodePlayer:
                 stage.usage.commit_s is not None and stage.is_idle()
             )
 
-        await run.wait_until(lambda: has_recovered() or run.is_idle or run.is_over())
+        await run.wait_until(
+            lambda: has_recovered() or run.is_idle or run.has_idle_timeout_expired()
+        )
         await run.results.read()
         stage.report.repeated = stage.baseline.duplicated_records(run.results.results)
         is_alone = run.supervisor.instance_count == 1 and not run.has_given_up
-        return is_alone and progress.has_all_results and not progress.has_new_values()
+        return (
+            is_alone
+            and progress.has_all_results
+            and not progress.has_values_absent_from_baseline()
+        )

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
+from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.sinks import fault_rule
 
 STEADY_GAP_S = 0.05
@@ -22,9 +22,14 @@ STEADY_GAP_S = 0.05
 
 @contextmanager
 def _kill_at_request(
-    stage: Stage, api: str, *, nth: int, after: bool, topic: str | None = None
+    stage: EpisodeContext,
+    api: str,
+    *,
+    nth: int,
+    after_request_applied: bool,
+    topic: str | None = None,
 ) -> Iterator[Callable[[], bool]]:
-    """Kill the program at the nth request. If `after` is True, that request takes effect."""
+    """Kill the program at the nth request. If `after_request_applied` is True, that request takes effect."""
     left = nth
 
     def kill_on_nth_request() -> bool:
@@ -35,64 +40,78 @@ def _kill_at_request(
         return not left
 
     # A rule lets the journal see a request whose connection is closed.
-    action: dict[str, Any] = {"delay": 0.001, "after": True} if after else {"drop": True}
+    action: dict[str, Any] = (
+        {"delay": 0.001, "after": True} if after_request_applied else {"drop": True}
+    )
     with fault_rule(stage.run.cluster, api, topic=topic, when=kill_on_nth_request, **action):
         yield lambda: left <= 0
 
 
-async def kill_before_fetch(stage: Stage) -> bool:
+async def kill_before_fetch(stage: EpisodeContext) -> bool:
     """Kill the program before its first record, which shows `auto.offset.reset=latest`."""
     stage.kill()
     return True
 
 
-async def kill_after_fetch(stage: Stage) -> bool:
+async def kill_after_fetch(stage: EpisodeContext) -> bool:
     """Kill the program a moment after a delivery, so that it has begun its work."""
-    if has_fired := await stage.write_until_step("received"):
+    if has_fired := await stage.write_input_until_step("received"):
         stage.kill()
     return has_fired
 
 
-async def kill_after_result(stage: Stage) -> bool:
+async def kill_after_result(stage: EpisodeContext) -> bool:
     """Kill the program when a result is stored, before it gets the response."""
     sink = stage.episode.sink
     if sink is not None and sink.kind == "topic":
-        nth = stage.draw_nth_write()
-        killing = _kill_at_request(stage, "Produce", topic=sink.name, nth=nth, after=True)
+        nth = stage.pick_random_write_to_fail()
+        killing = _kill_at_request(
+            stage, "Produce", topic=sink.name, nth=nth, after_request_applied=True
+        )
     else:
         # A small backlog may have no second or third result.
         nth = stage.draws.randint(1, 3) if stage.portions.backlog > 3 else 1
-        killing = stage.run.recorder.trigger_at_step("sent", stage.kill, nth)
+        killing = stage.run.recorder.call_after_nth_step("sent", stage.kill, nth)
     with killing as has_fired:
-        return await stage.write_until(has_fired)
+        return await stage.write_input_until_fault_fires(has_fired)
 
 
-async def kill_at_commit(stage: Stage, *, after: bool) -> bool:
+async def kill_at_commit(stage: EpisodeContext, *, after_request_applied: bool) -> bool:
     """Kill the program before or after one of its next commits takes effect."""
     usage = stage.usage
     api = "EndTxn" if usage.transactional else "OffsetCommit"
     if usage.commit_s is not None:
-        return await _kill_at_timed_commit(stage, api, usage.commit_s, after=after)
-    if after and stage.episode.turn % 2 and stage.baseline.shows_early_commits:
-        has_committed = await feed_at_commits(stage)
+        return await _kill_at_periodic_commit(
+            stage, api, usage.commit_s, after_request_applied=after_request_applied
+        )
+    if (
+        after_request_applied
+        and stage.episode.turn % 2
+        and stage.baseline.can_detect_early_commits
+    ):
+        has_committed = await write_input_during_commits(stage)
         stage.kill()
         return has_committed
     # Such a program commits about three times or more in its backlog.
     is_frequent = 2 * usage.commits > len(stage.baseline.counts) > 20
     nth = stage.draws.randint(1, 3) if is_frequent and not stage.run.plan.is_shared else 1
-    with _kill_at_request(stage, api, nth=nth, after=after) as has_fired:
-        return await stage.write_until(has_fired, waits_s=1)
+    with _kill_at_request(
+        stage, api, nth=nth, after_request_applied=after_request_applied
+    ) as has_fired:
+        return await stage.write_input_until_fault_fires(has_fired, waits_s=1)
 
 
-async def _kill_at_timed_commit(
-    stage: Stage, api: str, interval_s: float, *, after: bool
+async def _kill_at_periodic_commit(
+    stage: EpisodeContext, api: str, interval_s: float, *, after_request_applied: bool
 ) -> bool:
     """Feed the program steadily, and kill it at its next periodic commit."""
     run = stage.run
-    count = max(stage.portions.backlog, stage.spare_count)
+    count = max(stage.portions.backlog, stage.records_available_for_fault)
     lead_s = max(count * STEADY_GAP_S, min(1.0, stage.usage.step_s)) / 2
     await stage.wait_until_commit_is_due(lead_s)
-    with _kill_at_request(stage, api, nth=1, after=after) as has_fired:
+    with _kill_at_request(
+        stage, api, nth=1, after_request_applied=after_request_applied
+    ) as has_fired:
         for _ in range(count):
             await run.feed.write(1)
             await run.sleep(STEADY_GAP_S)
@@ -101,11 +120,11 @@ async def _kill_at_timed_commit(
         return await run.wait_until(has_fired, 2 * interval_s + stage.usage.step_s)
 
 
-async def feed_at_commits(stage: Stage) -> bool:
+async def write_input_during_commits(stage: EpisodeContext) -> bool:
     """Write records while each commit waits, so that the client always has a prefetched backlog."""
     run = stage.run
     commits = run.recorder.usage.commits
-    reserve = len(run.feed.left) - stage.spare_count
+    reserve = len(run.feed.left) - stage.records_available_for_fault
 
     has_fed = False
 
@@ -134,14 +153,14 @@ async def feed_at_commits(stage: Stage) -> bool:
     return has_committed()
 
 
-async def terminate_while_processing(stage: Stage) -> bool:
+async def terminate_while_processing(stage: EpisodeContext) -> bool:
     """Send SIGTERM to a program whose writes the check cannot hold, when it has begun its work."""
-    await stage.write_until_step("received" if stage.usage.located else "sent")
+    await stage.write_input_until_step("received" if stage.usage.located else "sent")
     stage.terminate()
     return True
 
 
-async def lose_disk(stage: Stage) -> bool:
+async def kill_and_delete_program_files(stage: EpisodeContext) -> bool:
     """Kill the program when it has committed its work, and remove what it created in `{dir}`."""
     run = stage.run
     await run.feed.write(stage.portions.backlog)
@@ -161,7 +180,7 @@ async def lose_disk(stage: Stage) -> bool:
     return bool(paths)
 
 
-async def pause_past_session(stage: Stage) -> bool:
+async def pause_until_session_expires(stage: EpisodeContext) -> bool:
     """Suspend the program until its session expires and the group continues without it."""
     run = stage.run
     view = run.view
@@ -170,11 +189,11 @@ async def pause_past_session(stage: Stage) -> bool:
         return False
     tree = supervisor.oldest_instance
     members = len(view.members)
-    await stage.write_until_step("received")
+    await stage.write_input_until_step("received")
     tree.pause(True)
     try:
         run.recorder.add("disrupted", text="the program was paused until its session expired")
-        await supervisor.expire_sessions(connected=True)
+        await supervisor.expire_sessions(include_connected=True)
         if not run.plan.is_single and not stage.usage.in_memory:
             await supervisor.start()
             await run.wait_until(

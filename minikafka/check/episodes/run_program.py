@@ -12,7 +12,7 @@ from minikafka.check.episodes.player import EpisodePlayer
 from minikafka.check.input_records import CheckInput
 from minikafka.check.input_schemas import register_schemas, with_schema_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.calm_feed import feed_without_faults
+from minikafka.check.process.calm_feed import write_input_without_faults
 from minikafka.check.process.program_feed import move_log_start
 from minikafka.check.process.program_run import ProgramRun
 from minikafka.check.process.run_context import BROKERS, run_context
@@ -58,12 +58,12 @@ async def run_program(
         try:
             if run.receiver is not None:
                 context.values["http"] = await run.receiver.start(options.receiver_port or 0)
-            await context.prepare()
+            await context.write_files_and_run_before_hook()
             await run.start()
             if plan.episodes:
                 await EpisodePlayer(run).play()
             else:
-                await feed_without_faults(run)
+                await write_input_without_faults(run)
             return await run.finish()
         except CheckImpossible as error:
             error.episode = run.played[-1].name if run.played else ""

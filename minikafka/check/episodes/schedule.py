@@ -54,10 +54,10 @@ def schedule_runs(
         else:
             runs.append([episode])
     runs.sort(key=lambda run: -sum(map(duration_s, run)))
-    return [sorted(run, key=_playing_order) for run in runs if run]
+    return [sorted(run, key=_episode_sort_key) for run in runs if run]
 
 
-def _playing_order(episode: Episode) -> tuple[bool, bool, int]:
+def _episode_sort_key(episode: Episode) -> tuple[bool, bool, int]:
     """Sort single faults first, so that a loss is found with its smallest set of faults."""
     return episode.position != "start", episode.event in _LAST, len(episode.faults)
 

@@ -13,7 +13,7 @@ from minikafka.check.application_run import CONFIRMING_KILL, PlayedEpisode
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
-from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.findings import Finding, findings_summary, merge_findings
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.program_engines import gather_all
@@ -44,7 +44,11 @@ class EpisodeSearch:
     """
 
     def __init__(
-        self, options: CheckOptions, choice: EpisodeChoice, play: Play, progress: Progress
+        self,
+        options: CheckOptions,
+        choice: FaultEpisodeSelector,
+        play: Play,
+        progress: Progress,
     ) -> None:
         self._options = options
         self._choice = choice
@@ -64,11 +68,11 @@ class EpisodeSearch:
         """
         waiting = deque(schedule)
         failed: list[tuple[Episode, CheckImpossible]] = []
-        self._progress.expect(sum(map(len, schedule)))
+        self._progress.set_episode_count(sum(map(len, schedule)))
 
         async def run_waiting_episodes() -> None:
             while waiting and not failed:
-                episodes = list(filter(self._is_needed, waiting.popleft()))
+                episodes = list(filter(self._should_run_episode, waiting.popleft()))
                 if not episodes:
                     continue
                 try:
@@ -92,9 +96,9 @@ class EpisodeSearch:
                     break
             jobs = max(1, jobs // 2) if failed else jobs
             failed.clear()
-        await self._rerun_unsure_episodes()
+        await self._rerun_inconclusive_episodes()
 
-    def _is_needed(self, episode: Episode) -> bool:
+    def _should_run_episode(self, episode: Episode) -> bool:
         """Return False for a generated episode if some of its faults already lose records."""
         for outcome in self.outcomes.values() if episode.is_generated else ():
             losses = [finding for finding in outcome.findings if finding.anomaly == "lost"]
@@ -132,7 +136,7 @@ class EpisodeSearch:
 
     def _failing_findings(self, episode: Episode) -> list[Finding]:
         outcome = self.outcomes[episode]
-        if outcome.is_unsure or not self._choice.must_survive(episode):
+        if outcome.is_unsure or not self._choice.do_findings_fail_check(episode):
             return []
         return [
             f for f in outcome.findings if not f.is_accepted(self._options.accepted_repeats)
@@ -153,8 +157,8 @@ class EpisodeSearch:
         Raises:
             CheckImpossible: it fails again, and nothing was found so far.
         """
-        must_survive = self._choice.must_survive(episode)
-        if must_survive and not was_alone:
+        do_findings_fail_check = self._choice.do_findings_fail_check(episode)
+        if do_findings_fail_check and not was_alone:
             try:
                 await self._run_episodes([episode])
                 return True
@@ -162,14 +166,16 @@ class EpisodeSearch:
                 error = again
         why = f"the run with {episode.description} (episode {episode.name}) has no verdict: {error}"
         # A program that passes the named episodes keeps its verdict, with this gap in it.
-        is_fatal = must_survive and not (episode.is_generated and self._options.episode is None)
+        is_fatal = do_findings_fail_check and not (
+            episode.is_generated and self._options.episode is None
+        )
         if is_fatal and not any(map(self._failing_findings, self.outcomes)):
             raise CheckImpossible(why, error.output) from error
         self._remarks.append(why)
         self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
         return not is_fatal
 
-    async def _rerun_unsure_episodes(self) -> None:
+    async def _rerun_inconclusive_episodes(self) -> None:
         """Repeat, alone and with longer waits, an episode whose program may only have been slow.
 
         Raises:
@@ -183,7 +189,7 @@ class EpisodeSearch:
             if (
                 not outcome.is_unsure
                 or causes <= confirmed
-                or not self._choice.must_survive(episode)
+                or not self._choice.do_findings_fail_check(episode)
             ):
                 continue
             await self._run_episodes([episode], TIMEOUT_FACTOR)
@@ -217,7 +223,7 @@ class EpisodeSearch:
             return finding
 
         for episode, outcome in self._sorted_outcomes():
-            counted = outcome.findings if self._choice.must_survive(episode) else []
+            counted = outcome.findings if self._choice.do_findings_fail_check(episode) else []
             seed = None if episode.is_generated else episode.seed
             yield JudgedRun(
                 seed, outcome.report.faults, [*map(with_simplest_cause, counted)], episode.name
@@ -228,7 +234,7 @@ class EpisodeSearch:
         yield from self._remarks
         for episode, (report, findings, _) in self._sorted_outcomes():
             harms = merge_findings(finding for finding in findings if not finding.is_repeat)
-            if harms and not self._choice.must_survive(episode):
+            if harms and not self._choice.do_findings_fail_check(episode):
                 cure = harms[0].cures[0]
                 if episode.fault == "bad-record":
                     cure = "catch the error, and write the record to a topic for dead letters"

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from minikafka.check.application_run import PlayedEpisode, StepKind
 from minikafka.check.episode import Episode
-from minikafka.check.episodes.commit_rule import CommitRule
+from minikafka.check.episodes.commit_rule import EarlyCommitDetector
 from minikafka.check.process.program_run import ProgramRun
 from minikafka.core.base.seeds import Seeds
 
@@ -17,7 +17,7 @@ TIMER_S = 5.0
 """The longest default interval of a client's heartbeats and of its auto-commit."""
 
 
-class Portions(NamedTuple):
+class EpisodeRecordCounts(NamedTuple):
     """The numbers of records that an episode writes.
 
     Args:
@@ -36,16 +36,16 @@ class Portions(NamedTuple):
         return self.before + self.backlog + 2 * self.during
 
 
-def shared_run_portions(partitions: int) -> Portions:
+def record_counts_per_episode(partitions: int) -> EpisodeRecordCounts:
     """Return the portions of an episode that shares its run with others."""
-    return Portions(0, max(12, 2 * partitions), max(3, partitions))
+    return EpisodeRecordCounts(0, max(12, 2 * partitions), max(3, partitions))
 
 
-class Stage:
+class EpisodeContext:
     """One episode in a run.
 
     Args:
-        waiting: the number of episodes that are still to be played, with this one.
+        remaining_episodes: the number of episodes that are still to be played, with this one.
 
     Attributes:
         report: what has taken place so far.
@@ -53,7 +53,7 @@ class Stage:
         is_ended: True if the check has killed the program or sent it SIGTERM.
     """
 
-    def __init__(self, run: ProgramRun, episode: Episode, waiting: int) -> None:
+    def __init__(self, run: ProgramRun, episode: Episode, remaining_episodes: int) -> None:
         assert run.plan.baseline is not None
         self.run = run
         self.episode = episode
@@ -61,20 +61,20 @@ class Stage:
         self.usage = self.baseline.usage
         self.draws = Seeds(episode.seed).generator("program")
         self.has_input = bool(run.feed.left or run.recorder.inputs)
-        self.portions = self._plan_record_counts(waiting)
-        self.rule = CommitRule(run)
+        self.portions = self._plan_record_counts(remaining_episodes)
+        self.rule = EarlyCommitDetector(run)
         self.report = PlayedEpisode(episode.name, run.recorder.now())
         self.has_fired: Callable[[], bool] = lambda: bool(self.report.faults)
         self.is_ended = False
 
-    def _plan_record_counts(self, waiting: int) -> Portions:
+    def _plan_record_counts(self, remaining_episodes: int) -> EpisodeRecordCounts:
         count = len(self.run.feed.left)
         partitions = len(self.usage.located)
         if self.run.plan.is_shared:
-            _, backlog, during = shared_run_portions(partitions)
+            _, backlog, during = record_counts_per_episode(partitions)
             before = 0 if self.run.recorder.inputs else during
             if self.run.plan.uses_all_input:
-                backlog = max(backlog, (count - before) // waiting - 3 * during)
+                backlog = max(backlog, (count - before) // remaining_episodes - 3 * during)
         else:
             before = self.draws.randint(count // 10, count * 2 // 5)
             backlog = max(1, count * 3 // 10)
@@ -82,10 +82,12 @@ class Stage:
         if self.episode.fate == "slow":  # each partition needs a record behind the slow one
             backlog = max(backlog, 2 * partitions)
             before = min(before, during)
-        return Portions(0 if self.episode.position == "start" else before, backlog, during)
+        return EpisodeRecordCounts(
+            0 if self.episode.position == "start" else before, backlog, during
+        )
 
     @property
-    def spare_count(self) -> int:
+    def records_available_for_fault(self) -> int:
         """The number of records that the fault can use, leaving enough to observe the recovery."""
         count = max(0, len(self.run.feed.left) - 2 * self.portions.during)
         return min(count, 2 * self.portions.backlog) if self.run.plan.is_shared else count
@@ -147,7 +149,7 @@ class Stage:
         if commits:
             await run.sleep((commits[-1] - lead_s - run.recorder.now()) % interval_s)
 
-    async def write_until(
+    async def write_input_until_fault_fires(
         self, has_fired: Callable[[], object], *, waits_s: float = 0.0
     ) -> bool:
         """Write the backlog, wait for the fault to fire, and return True if it did.
@@ -160,12 +162,12 @@ class Stage:
             has_fired, waits_s + WORK_S
         )
 
-    async def write_until_step(self, kind: StepKind) -> bool:
+    async def write_input_until_step(self, kind: StepKind) -> bool:
         """Write the backlog, wait for a step of this kind, and return True if one occurred."""
-        with self.run.recorder.trigger_at_step(kind, lambda: None) as has_fired:
-            return await self.write_until(has_fired)
+        with self.run.recorder.call_after_nth_step(kind, lambda: None) as has_fired:
+            return await self.write_input_until_fault_fires(has_fired)
 
-    def draw_nth_write(self) -> int:
+    def pick_random_write_to_fail(self) -> int:
         """Choose at random which write the fault hits, counted from 1."""
         per_run = len(self.baseline.results)
         if not self.has_input:

@@ -6,8 +6,11 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack
 from itertools import chain, repeat
 
-from minikafka.check.episodes.kafka_events import commit_refusal_fault, move_input_leaders
-from minikafka.check.episodes.stage import TIMER_S, WORK_S, Stage
+from minikafka.check.episodes.kafka_events import (
+    move_input_leaders,
+    reject_one_commit_during_block,
+)
+from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.program_supervisor import GRACE_S
 from minikafka.check.process.sinks import Action, WriteGate, fault_rule
 from minikafka.check.process.sqlite_sink import SqliteSink
@@ -37,12 +40,12 @@ _ACTIONS: Mapping[str, Action] = {
 }
 
 
-async def disturb_writes(stage: Stage) -> None:
+async def inject_write_fault(stage: EpisodeContext) -> None:
     """Play an episode with a write fault, and add the faults that fired to its report."""
     count = 0
     errors = stage.run.errors
     if not stage.episode.is_generated or stage.episode.fate == "outage":
-        count = await _disturb_retry_topic_record(stage)
+        count = await _inject_fault_for_retried_record(stage)
     if stage.episode.name == "kill-before-result":
         # A program that times out quickly would exit before its timer commits the held record.
         await stage.wait_until_commit_is_due(2 * WORK_S)
@@ -54,14 +57,14 @@ async def disturb_writes(stage: Stage) -> None:
     stage.report.faults[:0] = stage.episode.faults[:count]
 
 
-async def _disturb_retry_topic_record(stage: Stage) -> int:
+async def _inject_fault_for_retried_record(stage: EpisodeContext) -> int:
     """Inject the fault for a single record that passes through a retry topic, if there is one.
 
     Otherwise the write that the fault meets never comes from the consumer of that topic.
     """
     run = stage.run
     names = [record.name for record in run.feed.left]
-    names = names[: max(0, stage.spare_count - stage.portions.backlog)]
+    names = names[: max(0, stage.records_available_for_fault - stage.portions.backlog)]
     detour = next(filter(stage.baseline.detours.__contains__, names), None)
     if detour is None:
         return 0
@@ -85,11 +88,11 @@ async def _disturb_retry_topic_record(stage: Stage) -> int:
         lambda: not run.progress.uncommitted_forwarded_records(),
         2 * (stage.usage.commit_s or 0),
     )
-    stage.rule.excuse_earlier_records()
+    stage.rule.ignore_records_written_so_far()
     return count
 
 
-async def join_second_instance(stage: Stage) -> bool:
+async def join_second_instance(stage: EpisodeContext) -> bool:
     """Let another instance join the group while the first one has a backlog."""
     run = stage.run
     members = len(run.view.members)
@@ -105,7 +108,7 @@ async def join_second_instance(stage: Stage) -> bool:
         # A lock would also stop the new instance, which may create its tables.
         sinks = list(stage.usage.writes_per_record)
         for name in sinks:
-            holds.enter_context(run.sink(name).apply_gate(gate))
+            holds.enter_context(run.sink(name).intercept_writes(gate))
         for _ in range(stage.portions.backlog):
             await run.feed.write(1)
             # The records span the heartbeat from which the old member learns of the rebalance.
@@ -120,7 +123,7 @@ async def join_second_instance(stage: Stage) -> bool:
     return len(run.view.members) > members
 
 
-async def _start_second_instance(stage: Stage) -> None:
+async def _start_second_instance(stage: EpisodeContext) -> None:
     """Start another instance, and return when it is about to join the group."""
     run = stage.run
     with fault_rule(run.cluster, "FindCoordinator", delay=0.001) as joins:
@@ -131,7 +134,7 @@ async def _start_second_instance(stage: Stage) -> None:
     run.recorder.add("rebalanced", text="a second instance joins the group")
 
 
-async def _release_held_writes(stage: Stage, gate: WriteGate) -> None:
+async def _release_held_writes(stage: EpisodeContext, gate: WriteGate) -> None:
     """Let the held writes go on, or discard them if their program was killed."""
     supervisor = stage.run.supervisor
     if stage.is_ended and stage.run.recorder.has_ended and supervisor.is_ending:
@@ -147,7 +150,7 @@ class _WriteFault:
         count: the number of records in the backlog.
     """
 
-    def __init__(self, stage: Stage, count: int) -> None:
+    def __init__(self, stage: EpisodeContext, count: int) -> None:
         assert stage.episode.sink is not None
         self._stage = stage
         self._run = stage.run
@@ -159,12 +162,14 @@ class _WriteFault:
         self._exits = len(stage.run.supervisor.exits)
         self._members = len(stage.run.view.members)
         self._rows: list[str] = []
-        self._gate = WriteGate(self._write_actions(), stage.run.recorder, self._read_results)
-        self._gate.skip = self._writes_to_skip()
+        self._gate = WriteGate(
+            self._fault_actions_for_next_writes(), stage.run.recorder, self._read_results
+        )
+        self._gate.skip = self._count_writes_before_fault()
         self._gate.counts_round_trips = not stage.episode.is_generated
         self._gate.announcement = self._describe_fault_start()
 
-    def _write_actions(self) -> Iterable[Action]:
+    def _fault_actions_for_next_writes(self) -> Iterable[Action]:
         """Return what happens to the write that the fault meets, and to the writes after it."""
         fate = self._episode.fate
         event = self._episode.event
@@ -191,7 +196,7 @@ class _WriteFault:
         text = texts.get(self._episode.fate)
         return f"{self._sink.name} {text}" if text else ""
 
-    def _writes_to_skip(self) -> int:
+    def _count_writes_before_fault(self) -> int:
         episode = self._episode
         if episode.is_generated:
             records = {"first": 1, "last": self._count}.get(episode.position, self._count // 2)
@@ -202,7 +207,7 @@ class _WriteFault:
             episode.fault in ("refuse", "http-503", "lose-response")
             and episode.fate != "outage"
         ):
-            return self._stage.draw_nth_write() - 1
+            return self._stage.pick_random_write_to_fail() - 1
         is_counted = self._kind == "relay" and episode.fate != "lose-response"
         return episode.turn % ROUND_TRIPS_MAX if is_counted else 0
 
@@ -211,7 +216,8 @@ class _WriteFault:
         results = self._run.results
         await results.read()
         return sorted(
-            result.text for result in self._stage.baseline.relevant_results(results.results)
+            result.text
+            for result in self._stage.baseline.select_results_to_compare(results.results)
         )
 
     async def inject(self) -> int:
@@ -225,17 +231,19 @@ class _WriteFault:
         with ExitStack() as rules:
             has_refused: Callable[[], bool] = bool
             if event == "refuse-commit":
-                has_refused = rules.enter_context(commit_refusal_fault(stage, gate.has_fired))
-            with self._sink.apply_gate(gate):
+                has_refused = rules.enter_context(
+                    reject_one_commit_during_block(stage, gate.has_fired)
+                )
+            with self._sink.intercept_writes(gate):
                 did_fire = await (
-                    self._feed_under_sqlite_lock()
+                    self._write_input_while_sqlite_is_locked()
                     if self._kind == "sqlite"
                     else self._feed_until_fault_fires()
                 )
                 if not did_fire and (event != "stop" or self._episode.is_generated):
                     await _release_held_writes(stage, gate)
                     return 0
-                has_followed = await self._trigger_second_event()
+                has_followed = await self._inject_overlapping_fault()
                 is_effective = await self._is_blocked()
                 await _release_held_writes(stage, gate)
             if event == "refuse-commit":
@@ -259,16 +267,18 @@ class _WriteFault:
         if gate.skip and self._episode.is_generated and not stage.is_ended:
             # The program has combined the backlog into fewer writes than expected.
             gate.skip = 0
-            await self._run.feed.write(min(stage.portions.during, stage.spare_count))
+            await self._run.feed.write(
+                min(stage.portions.during, stage.records_available_for_fault)
+            )
             await stage.wait_until_idle(gate.has_fired)
         return await stage.wait_until(gate.has_fired, (stage.usage.commit_s or 0) + WORK_S)
 
-    async def _trigger_second_event(self) -> bool:
+    async def _inject_overlapping_fault(self) -> bool:
         """Trigger the second event while the write fault lasts, and return True if it occurred."""
         stage = self._stage
         episode = self._episode
         if episode.event == "kill":
-            await self._hold_for_commit()
+            await self._hold_write_and_await_commit()
             stage.kill()
             return True
         if stage.is_ended and episode.event:
@@ -280,7 +290,7 @@ class _WriteFault:
         if episode.event == "leader-change":
             return await move_input_leaders(stage)
         if episode.fate == "outage":
-            await self._outlast_retries()
+            await self._keep_sink_down_until_retries_end()
         else:
             await stage.wait_until_idle(
                 lambda: episode.event == "error" and self._gate.count > 1
@@ -335,7 +345,7 @@ class _WriteFault:
             await stage.wait_until(lambda: run.view.joins > joins, TIMER_S)
         return has_fired()
 
-    async def _hold_for_commit(self) -> None:
+    async def _hold_write_and_await_commit(self) -> None:
         """Give the program the time to commit a record whose write is held."""
         episode = self._episode
         usage = self._stage.usage
@@ -352,19 +362,19 @@ class _WriteFault:
         else:
             await self._wait_until_program_gives_up(HOLD_S + timer_s + usage.step_s)
 
-    async def _outlast_retries(self) -> None:
+    async def _keep_sink_down_until_retries_end(self) -> None:
         """Keep the sink down until the program gives up a write, or for the time of an outage."""
         run = self._run
         stage = self._stage
         is_sqlite = self._kind == "sqlite"
         outage_s = OUTAGE_S + stage.usage.step_s
-        if is_sqlite and run.context.options.asks_for("store-down"):
-            outage_s = max(outage_s, run.progress.unfinished_work_wait_s)
+        if is_sqlite and run.context.options.is_fault_requested("store-down"):
+            outage_s = max(outage_s, run.progress.unfinished_work_timeout_s)
         began_s = self._gate.met_s
         errors = run.errors
         has_given_up = await self._wait_until_program_gives_up(outage_s)
         stage.report.outage = self._sink.name, run.recorder.now() - began_s, has_given_up
-        if has_given_up and stage.baseline.shows_early_commits:
+        if has_given_up and stage.baseline.can_detect_early_commits:
             await stage.sleep(WORK_S)  # the rule's kill must come before the sink is back
         if is_sqlite and not has_given_up and run.errors == errors:
             stage.report.not_covered = (
@@ -385,16 +395,16 @@ class _WriteFault:
             return self._stage.is_ended or len(run.supervisor.exits) > self._exits
 
         while await run.wait_until(
-            lambda: has_ended() or (can_tell and rule.committed_without_result()),
+            lambda: has_ended() or (can_tell and rule.committed_records_lacking_results()),
             end_s - run.clock.now(),
         ):
-            if has_ended() or await rule.is_broken():
+            if has_ended() or await rule.has_commit_without_result():
                 return True
         return False
 
     # --- SQLite, whose lock shows no write ---------------------------------------------------------
 
-    async def _feed_under_sqlite_lock(self) -> bool:
+    async def _write_input_while_sqlite_is_locked(self) -> bool:
         """Lock SQLite and write the backlog. Return True if the lock blocks the program's results."""
         run = self._run
         assert isinstance(self._sink, SqliteSink)

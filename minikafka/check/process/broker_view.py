@@ -42,7 +42,7 @@ DELIVERIES_MAX = 12
 SLOW_FETCH_MS = 1_000  # most clients wait for 500 ms, but kafka-go waits for 10 s
 
 
-class BrokerView(RequestJournal):
+class ClientRequestObserver(RequestJournal):
     """Adds the requests of a program to the steps of its run. `cluster.requests` stays empty.
 
     Attributes:
@@ -379,7 +379,7 @@ class BrokerView(RequestJournal):
 
 def start_recording_requests(
     cluster: AsyncCluster, topics: Collection[str] = ()
-) -> tuple[StepRecorder, BrokerView]:
+) -> tuple[StepRecorder, ClientRequestObserver]:
     """Begin to record each request that comes over a socket of the cluster.
 
     Args:
@@ -393,5 +393,5 @@ def start_recording_requests(
         lambda topic_id: image_of(cluster).topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
         KafkaUsage(sees_calls=False),
     )
-    view = brokers_of(cluster).traffic.journal = BrokerView(recorder)
+    view = brokers_of(cluster).traffic.journal = ClientRequestObserver(recorder)
     return recorder, view

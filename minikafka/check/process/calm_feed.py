@@ -21,7 +21,7 @@ Clients poll every 100 to 200 ms; their timers commit every second or less often
 """
 
 
-async def feed_without_faults(run: ProgramRun) -> None:
+async def write_input_without_faults(run: ProgramRun) -> None:
     """Write the input in the way that the plan names, and then any further records."""
     further = run.plan.further
     count = len(run.feed.left) - further
@@ -29,11 +29,11 @@ async def feed_without_faults(run: ProgramRun) -> None:
         probes = (
             PROBES if count > 2 * PROBES and run.view.located and run.view.subscribed else 0
         )
-        await feed_gradually(run, count - probes, FEED_S)
+        await write_input_gradually(run, count - probes, FEED_S)
         if probes:
             run.recorder.usage.commit_s = await _measure_commit_interval_s(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
-        await _feed_one_at_a_time(run)
+        await _write_input_record_by_record(run)
     await run.feed.write(len(run.feed.left) - further)
     if further:
         await _feed_extra_records(run, count)
@@ -47,18 +47,20 @@ async def _feed_extra_records(run: ProgramRun, portion: int) -> None:
 
     def unfinished_records() -> set[str]:
         return set(run.feed.latest) - baseline.record_ids_in(
-            baseline.relevant_results(run.results.results)
+            baseline.select_results_to_compare(run.results.results)
         )
 
     while True:
-        await run.wait_until(lambda: not unfinished_records() or run.is_idle or run.is_over())
+        await run.wait_until(
+            lambda: not unfinished_records() or run.is_idle or run.has_idle_timeout_expired()
+        )
         if not run.feed.left or run.clock.now() > end_s or len(unfinished_records()) == portion:
             break
         await run.feed.write(portion)
     run.feed.end_input()
 
 
-async def feed_gradually(run: ProgramRun, count: int, seconds: float) -> None:
+async def write_input_gradually(run: ProgramRun, count: int, seconds: float) -> None:
     """Write `count` records, spread evenly over `seconds`."""
     steps = min(count, FEED_STEPS)
     for step in range(steps):
@@ -84,9 +86,9 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_committed else None
 
-    def is_unrelated_to_work(commit_s: float) -> bool:
+    def is_timer_driven_commit(commit_s: float) -> bool:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
-        return is_commit_far_from_work(
+        return is_commit_outside_processing_times(
             clock.from_real_time(commit_s),
             ((clock.from_real_time(a), clock.from_real_time(b)) for a, b in work),
         )
@@ -110,22 +112,24 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
             await run.sleep(0.02)
         if (commit_s := await next_commit_s()) is None:
             break
-        if is_unrelated_to_work(commit_s) and results.version == version:
+        if is_timer_driven_commit(commit_s) and results.version == version:
             await run.wait_until(lambda: False, UNRELATED_S)  # the result may follow directly
         await results.read()
-        interval_s = commit_s - previous_s if is_unrelated_to_work(commit_s) else None
+        interval_s = commit_s - previous_s if is_timer_driven_commit(commit_s) else None
         if interval_s is not None and is_in_phase:
             break
         previous_s = commit_s
     return interval_s
 
 
-def is_commit_far_from_work(commit_s: float, work: Iterable[tuple[float, float]]) -> bool:
+def is_commit_outside_processing_times(
+    commit_s: float, work: Iterable[tuple[float, float]]
+) -> bool:
     """Return True if a commit is not close to any work, given as its earliest and latest time."""
     return all(not first - UNRELATED_S < commit_s < last + UNRELATED_S for first, last in work)
 
 
-async def _feed_one_at_a_time(run: ProgramRun) -> None:
+async def _write_input_record_by_record(run: ProgramRun) -> None:
     """Write one record at a time, and note the results that appear after each.
 
     The run gives up if the program takes too long for a result, or collects records for a batch.

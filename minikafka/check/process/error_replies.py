@@ -79,8 +79,8 @@ class _Postgres(ErrorReplies):
         return self._ERROR.sub(lambda error: deadlock if _MARK in error[0] else error[0], data)
 
     @staticmethod
-    def _encode_message(kind: bytes, body: bytes) -> bytes:
-        return kind + (len(body) + 4).to_bytes(4) + body
+    def _encode_message(message_type: bytes, body: bytes) -> bytes:
+        return message_type + (len(body) + 4).to_bytes(4) + body
 
     @staticmethod
     def _message_bounds(data: bytes) -> Iterator[tuple[int, int]]:

@@ -17,7 +17,7 @@ from minikafka.check.result_fields import fingerprint
 RECORDS_WITH_FURTHER = 300
 
 
-def can_share_runs(baseline: Baseline, first: ObservedRun) -> bool:
+def can_combine_episodes_in_one_run(baseline: Baseline, first: ObservedRun) -> bool:
     """Return True if the results of a part of the input can be judged without the rest."""
     old = {result.value for result in first.before}
     sinks = {*baseline.sinks, *(total.sink for total in baseline.sums)}
@@ -33,14 +33,18 @@ def can_share_runs(baseline: Baseline, first: ObservedRun) -> bool:
     )
 
 
-def without_further_records(
-    run: ObservedRun, baseline: Baseline, usual: Collection[str]
+def drop_extra_records_from_run(
+    run: ObservedRun, baseline: Baseline, regular_record_ids: Collection[str]
 ) -> ObservedRun:
     """Return a run as it was before it got further records."""
-    further = run.inputs.keys() - usual
+    further = run.inputs.keys() - regular_record_ids
     return replace(
         run,
-        inputs={name: position for name, position in run.inputs.items() if name in usual},
+        inputs={
+            name: position
+            for name, position in run.inputs.items()
+            if name in regular_record_ids
+        },
         results=[
             result
             for result in run.results

@@ -82,7 +82,7 @@ def _call_on_worker(call: Callable[[], Coroutine[Any, Any, Any]]) -> tuple[bool,
 
 
 @asynccontextmanager
-async def program_engine(scheduler: str | None) -> AsyncIterator[ProgramEngine]:
+async def open_local_or_dask_engine(scheduler: str | None) -> AsyncIterator[ProgramEngine]:
     """Yield the engine for the address of a Dask scheduler, or for None.
 
     Raises:

@@ -59,24 +59,24 @@ class ProgramFeed:
         cluster: AsyncCluster,
         recorder: StepRecorder,
         records: Iterable[InputRecord],
-        spare: Iterable[InputRecord],
+        spare_records: Iterable[InputRecord],
     ) -> None:
         self._cluster = cluster
         self._recorder = recorder
-        self._spare = deque(spare)
+        self._spare = deque(spare_records)
         self.left = deque(records)
         self.latest: list[str] = []
 
-    async def write(self, count: int, *, at_once: bool = True) -> None:
+    async def write(self, count: int, *, as_batches: bool = True) -> None:
         """Write the next records.
 
         Args:
-            at_once: True writes a batch for each partition. False writes one record after the
+            as_batches: True writes a batch for each partition. False writes one record after the
                 other, which keeps their order if leaders change.
         """
         records = [self.left.popleft() for _ in range(min(count, len(self.left)))]
         self.latest = [record.name for record in records]
-        await self._send(records, at_once=at_once)
+        await self._send(records, as_batches=as_batches)
 
     @property
     def is_busy(self) -> bool:
@@ -86,8 +86,8 @@ class ProgramFeed:
     async def close(self) -> None:
         """Abandon the records that are still in flight."""
 
-    async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:
-        if not at_once:
+    async def _send(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
+        if not as_batches:
             for record in records:
                 await self._write_and_track([record])
             return
@@ -101,7 +101,7 @@ class ProgramFeed:
         self._spare = deque([*self.left, *self._spare][: len(self._spare)])
         self.left.clear()
 
-    async def write_spare_records(self) -> None:
+    async def write_batch_filler_records(self) -> None:
         """Write more records, for a program that waits until it has a whole batch."""
         while self._spare:
             await self._write([self._spare.popleft()])
@@ -116,11 +116,13 @@ class ProgramFeed:
         self._track_stored_record(record, offset)
         self._recorder.add("aborted", (record.name,))
 
-    async def write_unparsable(self, like: InputRecord) -> None:
-        """Write a record that is not valid text, JSON, Avro or Protobuf to the partition of `like`."""
-        bad = InputRecord("", like.topic, like.partition, None, BAD_VALUE)
+    async def write_unparsable_record(self, same_partition_as: InputRecord) -> None:
+        """Write a record that is not valid text, JSON, Avro or Protobuf to the partition of `same_partition_as`."""
+        bad = InputRecord(
+            "", same_partition_as.topic, same_partition_as.partition, None, BAD_VALUE
+        )
         (offset,) = await self._write([bad])
-        position = Position(like.topic, like.partition, offset)
+        position = Position(same_partition_as.topic, same_partition_as.partition, offset)
         self._recorder.add("event", text=f"{position} is a record that cannot be parsed")
 
     async def _write_and_track(self, records: Sequence[InputRecord]) -> None:

@@ -9,11 +9,14 @@ from contextlib import suppress
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
 from minikafka.check.input_records import CheckInput
-from minikafka.check.process.broker_view import BrokerView, start_recording_requests
+from minikafka.check.process.broker_view import ClientRequestObserver, start_recording_requests
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext, run_context
-from minikafka.check.process.start_failures import crash_error, start_timeout_error
+from minikafka.check.process.start_failures import (
+    build_program_crash_error,
+    error_if_start_timed_out,
+)
 from minikafka.check.results import is_dead_letter_topic, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
@@ -30,20 +33,20 @@ PRODUCER_S = 4.0
 """A program that has written for this long without reading has no input topic."""
 
 
-async def discover_input_topics(options: CheckOptions, number: str) -> dict[str, int]:
+async def discover_input_topics(options: CheckOptions, run_id: str) -> dict[str, int]:
     """Return the topics that the program reads, as {name: partitions}; none for a pure producer.
 
     Raises:
         CheckImpossible: the program cannot be started, ends, or neither reads nor writes.
     """
-    async with run_context(options, number) as context:
+    async with run_context(options, run_id) as context:
         recorder, view = start_recording_requests(context.cluster)
         supervisor = ProgramSupervisor(context, recorder, view, ())
         receiver = HttpReceiver(recorder)
         try:
             if options.receiver_port is not None:
                 context.values["http"] = await receiver.start(options.receiver_port)
-            await context.prepare()
+            await context.write_files_and_run_before_hook()
             await supervisor.start()
             await _wait_until_program_reads(context, supervisor, view, recorder)
         finally:
@@ -57,14 +60,14 @@ async def discover_input_topics(options: CheckOptions, number: str) -> dict[str,
 async def _wait_until_program_reads(
     context: RunContext,
     supervisor: ProgramSupervisor,
-    view: BrokerView,
+    view: ClientRequestObserver,
     recorder: StepRecorder,
 ) -> None:
     end_s = produced_s = float("inf")
     has_restarted = False
     while recorder.now() < min(end_s, produced_s + PRODUCER_S):
         has_created = await _create_missing_topics(context.cluster, view)
-        await supervisor.reap()
+        await supervisor.remove_exited_instances()
         if any(not is_internal_topic(name) for name in (*view.subscribed, *view.fetched)):
             end_s = min(end_s, recorder.now() + (MORE_S if view.subscribed else 2 * MORE_S))
         elif view.produced and not recorder.usage.groups:
@@ -72,7 +75,7 @@ async def _wait_until_program_reads(
         elif view.connected_s is not None and recorder.now() > context.start_timeout_s:
             message = "the program reads no topic: add --topic, or raise --start-timeout"
             raise CheckImpossible(message, supervisor.output())
-        elif failure := start_timeout_error(context, supervisor, view):
+        elif failure := error_if_start_timed_out(context, supervisor, view):
             raise failure
         is_waiting = view.described and not (
             view.fetched or view.produced or recorder.usage.groups
@@ -92,12 +95,12 @@ async def _wait_until_program_reads(
             if sum(map(bool, supervisor.exits)) > 2 or not (
                 has_created or view.missing or view.connected_s
             ):
-                raise crash_error(context, supervisor, view, has_input=False)
+                raise build_program_crash_error(context, supervisor, view, has_input=False)
             await supervisor.start()  # it may have needed a topic that exists now
         await asyncio.sleep(POLL_S)
 
 
-async def _create_missing_topics(cluster: AsyncCluster, view: BrokerView) -> bool:
+async def _create_missing_topics(cluster: AsyncCluster, view: ClientRequestObserver) -> bool:
     """Create the topics that a client has asked for; return True if there were any."""
     names = list(view.missing)
     view.missing.clear()
@@ -107,7 +110,7 @@ async def _create_missing_topics(cluster: AsyncCluster, view: BrokerView) -> boo
     return bool(names)
 
 
-async def capture_feed_command_input(options: CheckOptions, number: str) -> CheckInput:
+async def capture_feed_command_input(options: CheckOptions, run_id: str) -> CheckInput:
     """Run the command of `--feed` on a cluster of its own; return the records that it wrote.
 
     A producer that does not end is ended when it has written enough records.
@@ -116,13 +119,13 @@ async def capture_feed_command_input(options: CheckOptions, number: str) -> Chec
         CheckImpossible: the command fails, or writes no record.
     """
     assert options.feed is not None
-    async with run_context(options, number) as context:
+    async with run_context(options, run_id) as context:
         cluster = context.cluster
         for name, partitions in options.topics.items():
             await cluster.create_topic(name, partitions=partitions)
         recorder, view = start_recording_requests(cluster)
         lines: deque[str] = deque(maxlen=OUTPUT_LINES)
-        await context.prepare()
+        await context.write_files_and_run_before_hook()
         tree = await context.start_command(options.feed, lambda _, line: lines.append(line))
         enough_s = context.timeout_s
         while tree.exit_code is None and recorder.now() < enough_s:

@@ -119,7 +119,7 @@ class ProcessTree(ChildProcess):
                     ):
                         yield f"{connection.raddr.ip}:{connection.raddr.port}"
 
-    def has_had_clients(self) -> bool:
+    def has_accepted_connections(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
         with ProcessFamily.ignore_exited():
             own = (

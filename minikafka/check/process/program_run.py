@@ -21,7 +21,10 @@ from minikafka.check.process.run_progress import RunProgress
 from minikafka.check.process.run_results import RunResults
 from minikafka.check.process.sinks import Sink, TopicSink
 from minikafka.check.process.sqlite_sink import SQLITE, SqliteSink
-from minikafka.check.process.start_failures import crash_error, start_timeout_error
+from minikafka.check.process.start_failures import (
+    build_program_crash_error,
+    error_if_start_timed_out,
+)
 from minikafka.check.results import (
     LOGS,
     STDERR,
@@ -79,7 +82,9 @@ class ProgramRun:
         )
         self.clock = self.supervisor.clock
         judged = records[: len(check_input.records)]
-        self.feed = ProgramFeed(self.cluster, recorder, judged, spare=records[len(judged) :])
+        self.feed = ProgramFeed(
+            self.cluster, recorder, judged, spare_records=records[len(judged) :]
+        )
         if options.request is not None:
             self.feed = RequestFeed(context, recorder, judged)
         self._sqlite = SqliteSink(context.values["dir"])
@@ -253,23 +258,23 @@ class ProgramRun:
 
     async def finish(self) -> ObservedRun:
         """Wait until the program does nothing more, end it, and return what was observed."""
-        await self.wait_until(self.is_over)
+        await self.wait_until(self.has_idle_timeout_expired)
         if (
             self.episode is not None
-            and self.progress.may_be_only_slow
+            and self.progress.may_missing_results_still_arrive
             and not self.has_given_up
         ):
             # A member that has died may still have partitions, or a batch may be incomplete.
             await self.supervisor.expire_sessions()
             if self.plan.baseline is not None and self.plan.baseline.compare == "ids":
-                await self.feed.write_spare_records()
+                await self.feed.write_batch_filler_records()
             self.view.note_activity()
-            await self.wait_until(self.is_over)
+            await self.wait_until(self.has_idle_timeout_expired)
         await self._wait_for_outbox_records()
         usage = self.recorder.usage
-        sinks = self._measure_usage(usage) if self.plan.baseline is None else []
+        sinks = self._record_used_files_and_servers(usage) if self.plan.baseline is None else []
         await self._read_results_before_exit()
-        await self.supervisor.stop_all(in_order=not self.progress.has_all_results)
+        await self.supervisor.stop_all(graceful=not self.progress.has_all_results)
         # Until a transaction has ended, only its timeout (60 s by default) reveals it.
         if usage.transactional or self.view.timeout_s > 60:
             await self.supervisor.expire_sessions()  # an open transaction hides later results
@@ -283,7 +288,7 @@ class ProgramRun:
         run.sinks = sinks
         run.output = self.supervisor.output()
         run.unreached = self.progress.first_unfinished_record()
-        run.is_unsure = self.progress.may_be_only_slow
+        run.is_unsure = self.progress.may_missing_results_still_arrive
         run.errors = self.errors
         return run
 
@@ -301,7 +306,7 @@ class ProgramRun:
         supervisor = self.supervisor
         view = self.view
         now_s = self.recorder.now()
-        await supervisor.reap()
+        await supervisor.remove_exited_instances()
         missing = [
             name
             for name, at_s in view.missing.items()
@@ -309,18 +314,18 @@ class ProgramRun:
         ]
         if missing and self.plan.baseline is None and not set(missing) <= set(self.plan.topics):
             raise TopicsMissing(missing)
-        if not supervisor.instance_count and self._decide_restart():
+        if not supervisor.instance_count and self._should_restart_program():
             if not supervisor.exits:
                 self._start_limit_s += self.context.start_timeout_s
             await supervisor.start()
         if (
             self._partitions
             and not view.located
-            and (failure := start_timeout_error(self.context, supervisor, view))
+            and (failure := error_if_start_timed_out(self.context, supervisor, view))
         ):
             raise failure
         if isinstance(self.feed, RequestFeed):
-            self._check_requests(self.feed)
+            self._check_program_accepts_http_input(self.feed)
         if self.clock.now() > self._start_limit_s + self._limit_s or self._has_timed_out():
             raise CheckImpossible(
                 f"the program is still at work after {self.context.timeout_s:g} s: "
@@ -329,9 +334,9 @@ class ProgramRun:
             )
         if view.located or self._ends_when_idle or not self._partitions:
             self.results.poll()
-        await self._skip_fetch_wait(now_s)
+        await self._end_waiting_fetch_early(now_s)
 
-    def _check_requests(self, feed: RequestFeed) -> None:
+    def _check_program_accepts_http_input(self, feed: RequestFeed) -> None:
         """Refuse a program that accepts no request without faults."""
         is_late = self.clock.since(self.supervisor.started_s) > self.context.start_timeout_s
         is_over = is_late or not (feed.left or feed.is_busy)
@@ -351,7 +356,7 @@ class ProgramRun:
             return False
         return self.clock.since(max(stored or 0.0, self.supervisor.started_s)) > self._limit_s
 
-    def _decide_restart(self) -> bool:
+    def _should_restart_program(self) -> bool:
         """Return True if the program, which has ended, is to be started again.
 
         Raises:
@@ -378,7 +383,7 @@ class ProgramRun:
         if is_calm and (
             sum(map(bool, exits)) > 1 or (self._partitions and not recorder.inputs)
         ):
-            raise crash_error(
+            raise build_program_crash_error(
                 self.context, self.supervisor, self.view, has_input=bool(recorder.inputs)
             )
         if (
@@ -395,7 +400,7 @@ class ProgramRun:
         self.has_given_up = is_loop or not (exits[-1] or self._partitions)
         return not self.has_given_up
 
-    async def _skip_fetch_wait(self, now_s: float) -> None:
+    async def _end_waiting_fetch_early(self, now_s: float) -> None:
         """End a fetch that waits for more data, which takes 10 s with the defaults of kafka-go."""
         known = [source.usage for source in (self.recorder, self.plan.baseline) if source]
         wait_s = max(usage.fetch_wait_s for usage in known)
@@ -415,15 +420,15 @@ class ProgramRun:
             return
         saved = set(find_record_ids(self._topics, self._sqlite.contents()))
         if not self.context.options.late:  # otherwise the run has waited already
-            self.extend_deadline(progress.unfinished_work_wait_s)
+            self.extend_deadline(progress.unfinished_work_timeout_s)
             await self.wait_until(
                 lambda: saved.isdisjoint(progress.records_lacking_results()),
-                progress.unfinished_work_wait_s,
+                progress.unfinished_work_timeout_s,
             )
         for name in filter(saved.__contains__, progress.records_lacking_results()):
-            self.recorder.add("saved", (name,), text=f"{progress.unfinished_work_wait_s:g}")
+            self.recorder.add("saved", (name,), text=f"{progress.unfinished_work_timeout_s:g}")
 
-    def is_over(self) -> bool:
+    def has_idle_timeout_expired(self) -> bool:
         """Return True if the program has been silent for so long that nothing more will come."""
         if self.feed.is_busy:
             return False
@@ -436,7 +441,7 @@ class ProgramRun:
         limit_s = self.progress.idle_timeout_s() * self.plan.wait_factor
         return bool(is_reading) and self.progress.quiet_s > limit_s
 
-    def _measure_usage(self, usage: KafkaUsage) -> list[str]:
+    def _record_used_files_and_servers(self, usage: KafkaUsage) -> list[str]:
         """Add what the processes show to the usage; return the files and servers that they use."""
         usage.located = sorted(self.view.ever_located)
         relays = [
@@ -469,7 +474,7 @@ class ProgramRun:
         if not self.supervisor.instance_count:
             return []
         tree = self.supervisor.oldest_instance
-        usage.serves_requests = not self.recorder.inputs and tree.has_had_clients()
+        usage.serves_requests = not self.recorder.inputs and tree.has_accepted_connections()
         # By the real clock, a program would look lighter on a busier machine, and get more runs.
         usage.load = tree.cpu_time_s() / max(self.clock.now(), 1e-3)
         urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))

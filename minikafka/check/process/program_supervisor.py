@@ -8,7 +8,7 @@ import signal
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from minikafka.check.process.broker_view import BrokerView, PartitionKey
+from minikafka.check.process.broker_view import ClientRequestObserver, PartitionKey
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
 from minikafka.check.process.work_clock import WorkClock
@@ -28,9 +28,9 @@ FIND_S = 0.5
 class _Instance:
     """One start of the program."""
 
-    def __init__(self, tree: ProcessTree, number: int) -> None:
+    def __init__(self, tree: ProcessTree, instance_number: int) -> None:
         self.tree = tree
-        self.number = number
+        self.number = instance_number
         self.kill_at_s = float("inf")
         self.find_at_s = 0.0
         self.is_ended_by_check = False
@@ -53,7 +53,7 @@ class ProgramSupervisor:
         self,
         context: RunContext,
         recorder: StepRecorder,
-        view: BrokerView,
+        view: ClientRequestObserver,
         partitions: Sequence[PartitionKey],
         on_line: Callable[[int, str], object] = lambda *_: None,
     ) -> None:
@@ -147,7 +147,7 @@ class ProgramSupervisor:
         if not instance.tree.is_program_found and self._view.connected_s is not None:
             instance.tree.find_program(self._context.ports)
 
-    def _poll_clock(self) -> None:
+    def _update_work_clock(self) -> None:
         self.clock.poll(
             number for instance in self._instances for number in instance.tree.family.known
         )
@@ -157,12 +157,12 @@ class ProgramSupervisor:
         end_s = self.clock.now() + seconds
         while self._instances and self.clock.now() < end_s:
             await asyncio.sleep(POLL_S)
-            await self.reap()
+            await self.remove_exited_instances()
         return not self._instances
 
-    async def reap(self) -> None:
+    async def remove_exited_instances(self) -> None:
         """Remove the instances that have ended; to be called often."""
-        self._poll_clock()
+        self._update_work_clock()
         for instance in tuple(self._instances):
             if not self._has_ended(instance):
                 continue
@@ -196,29 +196,29 @@ class ProgramSupervisor:
         # A wrapper can end at once, and leave the program in the background.
         return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.family.processes()
 
-    async def expire_sessions(self, *, connected: bool = False) -> None:
+    async def expire_sessions(self, *, include_connected: bool = False) -> None:
         """End the sessions and the transactions of clients that are gone.
 
         Args:
-            connected: also those of clients that are still connected, because they are paused.
+            include_connected: also those of clients that are still connected, because they are paused.
         """
         await asyncio.sleep(POLL_S)  # their last requests arrive
-        if connected:
+        if include_connected:
             for node in brokers_of(self._context.cluster).nodes.values():
                 node.broker.groups.connected.clear()
         await self._context.cluster.clock.advance(self._view.timeout_s)
 
-    async def stop_all(self, *, in_order: bool = False) -> None:
+    async def stop_all(self, *, graceful: bool = False) -> None:
         """Kill all instances and wait for them to exit, without recording a step.
 
         Args:
-            in_order: send SIGTERM first, so that the program can write what it still has.
+            graceful: send SIGTERM first, so that the program can write what it still has.
         """
-        if in_order:
+        if graceful:
             self._signal(ProcessTree.ask_to_end, GRACE_S)
             while not all(map(self._has_ended, self._instances)):
                 await asyncio.sleep(POLL_S)
-                self._poll_clock()
+                self._update_work_clock()
         instances = self._instances
         self._instances = []
         for instance in instances:

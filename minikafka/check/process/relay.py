@@ -124,7 +124,7 @@ class Relay(GatedSink):
             gate.recorder.add(
                 "failed", text=f"{self.name} answered a write with {protocol.error}"
             )
-        return await self.admit_write(has_left)
+        return await self.await_fault_action_for_write(has_left)
 
 
 class _ProgramConnection:
@@ -172,7 +172,7 @@ class _ProgramConnection:
 
     async def copy_responses(self, server: asyncio.StreamReader) -> None:
         while data := await server.read(CHUNK_BYTES):
-            if not await self._relay.may_respond():
+            if not await self._relay.should_deliver_response():
                 raise ConnectionAbortedError
             self._to_client.write(
                 self._failed_with.rewrite_error(data) if self._failed_with else data

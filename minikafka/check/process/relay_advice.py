@@ -21,10 +21,10 @@ _URL = re.compile(
 )
 
 
-def relay_advice(options: CheckOptions) -> str:
+def suggest_database_proxy_option(options: CheckOptions) -> str:
     """Return the option that lets the check disturb a database, filled in if its URL is known.
 
-    >>> relay_advice(CheckOptions(program=("worker", "redis://cache/0")))
+    >>> suggest_database_proxy_option(CheckOptions(program=("worker", "redis://cache/0")))
     "write 'redis://{via:cache:6379}/0'"
     """
     for flag, texts in ((["--env"], options.env), ([], options.program)):

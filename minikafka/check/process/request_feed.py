@@ -50,7 +50,7 @@ class RequestFeed(ProgramFeed):
         self._sending = None
         await cancel_and_wait([sending] if sending else [])
 
-    async def _send(self, records: Sequence[InputRecord], *, at_once: bool) -> None:
+    async def _send(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
         was_busy = self.is_busy
         self._queue += records
         if not was_busy:

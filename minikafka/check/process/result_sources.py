@@ -115,14 +115,14 @@ class HttpReceiver(GatedSink):
             result = AppResult(Position(RECEIVER, -1, len(recorder.sent) + 1), key, value)
             sent[recorder.add_sent_result(RECEIVER, result)] = result
         self.writes += 1
-        action = await self.admit_write(lambda: request.transport is None)
+        action = await self.await_fault_action_for_write(lambda: request.transport is None)
         if action in ("error", "down"):
             for number in sent:
                 recorder.add("refused", text="503", number=number)
             return web.json_response({"error": "unavailable"}, status=503)
         if action == "pass":
             self._results += sent.values()
-        if action == "cut" or not await self.may_respond():
+        if action == "cut" or not await self.should_deliver_response():
             if request.transport is not None:
                 request.transport.close()
             return web.Response(status=503)  # never sent

@@ -52,12 +52,12 @@ class CompletedCommand(NamedTuple):
 
 @asynccontextmanager
 async def run_context(
-    options: CheckOptions, number: str, *, replicas: int = 1, voters: int = 1
+    options: CheckOptions, run_id: str, *, replicas: int = 1, voters: int = 1
 ) -> AsyncIterator[RunContext]:
     """Start the cluster of a run; at the end, remove its processes and its folder.
 
     Args:
-        number: the value of `{run}`.
+        run_id: the value of `{run}`.
         replicas: the replication factor. One is enough, and faster, if no broker fails.
 
     Raises:
@@ -76,7 +76,7 @@ async def run_context(
     }
     version = config.pop(RELEASE, None)
     host, port = options.fixed_address or ("127.0.0.1", 0)
-    registry: bool | int = options.uses("registry")
+    registry: bool | int = options.uses_placeholder("registry")
     if not registry and (options.schema or options.feed) and port:
         registry = REGISTRY_PORT
     async with AsyncExitStack() as stack:
@@ -102,7 +102,7 @@ async def run_context(
             tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
         )
         has_registry = bool(registry or options.schema)
-        context = RunContext(options, cluster, folder, number, has_registry=has_registry)
+        context = RunContext(options, cluster, folder, run_id, has_registry=has_registry)
         for relay in dict.fromkeys(context.relays.values()):
             stack.push_async_callback(relay.stop)
             await relay.start()
@@ -127,7 +127,7 @@ class RunContext:
         options: CheckOptions,
         cluster: AsyncCluster,
         folder: str,
-        number: str,
+        run_id: str,
         *,
         has_registry: bool,
     ) -> None:
@@ -136,13 +136,13 @@ class RunContext:
         addresses = cluster.bootstrap_servers.split(",")
         self.ports = [int(address.rpartition(":")[2]) for address in addresses]
         self.values = address_values(cluster.bootstrap_servers)
-        self.values |= {"dir": folder, "run": number}
+        self.values |= {"dir": folder, "run": run_id}
         self.registry: RegistryClient | None = None
         if has_registry:
             self.values["registry"] = cluster.schema_registry_url
             self.registry = RegistryClient(cluster.schema_registry_url)
-        relays = {server: Relay(*server) for server in options.relayed.values()}
-        self.relays = {name: relays[server] for name, server in options.relayed.items()}
+        relays = {server: Relay(*server) for server in options.proxied_servers.values()}
+        self.relays = {name: relays[server] for name, server in options.proxied_servers.items()}
         self.timeout_s = options.timeout or TIMEOUT_S
         self.start_timeout_s = options.start_timeout or START_TIMEOUT_S
         self._free_ports: dict[int, int] = {}
@@ -173,7 +173,7 @@ class RunContext:
             text = expand(read_user_file(path, "--file"), values, foreign=True)
             Path(values["dir"], path.name).write_text(text, "utf-8")
 
-    async def prepare(self) -> None:
+    async def write_files_and_run_before_hook(self) -> None:
         """Write the files of `--file`, and run `--before`.
 
         Raises:
@@ -219,19 +219,22 @@ class RunContext:
         variables = {
             ADDRESS: values["address"],
             "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
-            **{name: expand(value, values) for name, value in self.options.pairs("env")},
+            **{
+                name: expand(value, values)
+                for name, value in self.options.name_value_pairs("env")
+            },
         }
         tree = ProcessTree(command, variables, self.options.folder, on_line, (1, 2), may_detach)
         self._trees.append(tree)
         return tree
 
     async def run_command(
-        self, option: str, command: str, *, keep: bool = False
+        self, option: str, command: str, *, keep_children: bool = False
     ) -> CompletedCommand:
         """Run a command until it ends.
 
         Args:
-            keep: let the processes that it has started run on, for example a database.
+            keep_children: let the processes that it has started run on, for example a database.
 
         Raises:
             CheckImpossible: it does not end in time, or `--results` prints too much.
@@ -251,7 +254,7 @@ class RunContext:
                 lines[fd].append(line)
                 size += len(line) if lines[fd].maxlen is None else 0
 
-        tree = await self.start_command(command, keep_line, may_detach=keep)
+        tree = await self.start_command(command, keep_line, may_detach=keep_children)
         loop = asyncio.get_running_loop()
         end_s = loop.time() + self.timeout_s
         while tree.exit_code is None and not is_too_long():
@@ -263,7 +266,7 @@ class RunContext:
                 )
             await asyncio.sleep(POLL_S)
         code = tree.exit_code
-        if code or not keep:
+        if code or not keep_children:
             await tree.kill()
             self._trees.remove(tree)
         if code is None or is_too_long():
@@ -276,7 +279,7 @@ class RunContext:
     async def _run_hook_command(self, option: str) -> None:
         command = getattr(self.options, option)
         if command is not None:
-            done = await self.run_command(option, command, keep=True)
+            done = await self.run_command(option, command, keep_children=True)
             if done.exit_code:
                 message = (
                     f"--{option} ended with exit code {done.exit_code}: correct the command"

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from minikafka.check.application_run import Position
 from minikafka.check.baseline import SOME_RESULT, Baseline
 from minikafka.check.input_records import find_record_ids
-from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.run_results import RunResults
 from minikafka.check.process.work_clock import WorkClock
 from minikafka.check.result_fields import fingerprint
@@ -53,7 +53,7 @@ class RunProgress:
     def __init__(
         self,
         recorder: StepRecorder,
-        view: BrokerView,
+        view: ClientRequestObserver,
         results: RunResults,
         baseline: Baseline | None,
         timeout_s: float,
@@ -80,7 +80,7 @@ class RunProgress:
             self._view.active_s
         )
 
-    def _inputs_needing_results(self) -> dict[str, Position]:
+    def _input_records_expected_to_have_results(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
         recorder = self._recorder
         baseline = self._baseline
@@ -98,12 +98,22 @@ class RunProgress:
     @property
     def has_caught_up(self) -> bool:
         """True if the running process has fetched its input to the end."""
-        return all(map(self._is_fetched_or_committed, self._inputs_needing_results().values()))
+        return all(
+            map(
+                self._is_fetched_or_committed,
+                self._input_records_expected_to_have_results().values(),
+            )
+        )
 
     @property
     def is_committed(self) -> bool:
         """True if the offsets of all records are committed."""
-        return all(map(self._recorder.is_committed, self._inputs_needing_results().values()))
+        return all(
+            map(
+                self._recorder.is_committed,
+                self._input_records_expected_to_have_results().values(),
+            )
+        )
 
     def first_unfinished_record(self) -> str | None:
         """Return the first record that the program has not finished, as far as its offsets show."""
@@ -113,7 +123,7 @@ class RunProgress:
         return next(
             (
                 name
-                for name, position in self._inputs_needing_results().items()
+                for name, position in self._input_records_expected_to_have_results().items()
                 if not is_finished(position)
             ),
             None,
@@ -121,9 +131,9 @@ class RunProgress:
 
     def records_lacking_results(self) -> list[str]:
         """Return the records that have too few results so far."""
-        return self._cached_comparison()[0]
+        return self._cached_baseline_comparison()[0]
 
-    def _cached_comparison(self) -> tuple[list[str], bool]:
+    def _cached_baseline_comparison(self) -> tuple[list[str], bool]:
         """Return the records that have too few results, and True if no value differs."""
         state = self._results.version, len(self._recorder.inputs)
         if state != self._lacking[0]:
@@ -144,39 +154,46 @@ class RunProgress:
                 if result.sink not in self._recorder.usage.fetched
                 for name in find_record_ids(topics, result.text)
             }
-            names = [name for name in self._inputs_needing_results() if name not in finished]
+            names = [
+                name
+                for name in self._input_records_expected_to_have_results()
+                if name not in finished
+            ]
             return names if self._recorder.inputs else [SOME_RESULT], True
         lacking = baseline.records_lacking_results(
-            results.results, self._inputs_needing_results()
+            results.results, self._input_records_expected_to_have_results()
         )
         if self._is_shared:
             if lacking:
                 return lacking, False
-            baseline = baseline.limited_to(self._recorder.inputs)
-        is_same = baseline.has_only_log_sinks or not baseline.differences(results.results)[0]
-        return lacking, is_same and not baseline.changed_sums(results.results)[0]
+            baseline = baseline.restrict_to_records(self._recorder.inputs)
+        is_same = (
+            baseline.has_only_log_sinks
+            or not baseline.missing_and_extra_results(results.results)[0]
+        )
+        return lacking, is_same and not baseline.find_mismatched_totals(results.results)[0]
 
     @property
     def has_all_results(self) -> bool:
         """True if the program has nothing left to write."""
-        lacking, is_same = self._cached_comparison()
+        lacking, is_same = self._cached_baseline_comparison()
         return is_same and not lacking
 
-    def has_new_values(self) -> bool:
+    def has_values_absent_from_baseline(self) -> bool:
         """Return True if a judged record has a result that no run without faults had."""
         baseline = self._baseline
         if baseline is None or baseline.has_only_log_sinks:
             return False
         known = {fingerprint(result, baseline.ignored) for result in baseline.results}
-        judged = self._inputs_needing_results().keys()
+        judged = self._input_records_expected_to_have_results().keys()
         return any(
             fingerprint(result, baseline.ignored) not in known
             and judged & baseline.record_ids_of(result)
-            for result in baseline.relevant_results(self._results.results)
+            for result in baseline.select_results_to_compare(self._results.results)
         )
 
     @property
-    def may_be_only_slow(self) -> bool:
+    def may_missing_results_still_arrive(self) -> bool:
         """True if results are missing, but nothing shows that the program has moved past them."""
         lacking = self.records_lacking_results()
         if SOME_RESULT in lacking:
@@ -189,11 +206,11 @@ class RunProgress:
         if self.has_all_results and self.has_caught_up:
             return limit_s
         if self.uncommitted_forwarded_records():
-            limit_s = max(limit_s, self.unfinished_work_wait_s)
+            limit_s = max(limit_s, self.unfinished_work_timeout_s)
         return max(limit_s, self._late_s)
 
     @property
-    def unfinished_work_wait_s(self) -> float:
+    def unfinished_work_timeout_s(self) -> float:
         """The time for which the run waits for work that the program shows to be unfinished."""
         return self._late_s or UNFINISHED_SHARE * self._timeout_s
 
@@ -215,7 +232,7 @@ class RunProgress:
             return max(self._first_run_idle_timeout_s(), 2 * self._results.step_s)
         usage = baseline.usage
         step_s = baseline.usage.step_s
-        lacking, is_same = self._cached_comparison()
+        lacking, is_same = self._cached_baseline_comparison()
         long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
         if not self.has_caught_up:
             return long_s
@@ -233,14 +250,14 @@ class RunProgress:
         )
 
     def _has_moved_past_missing_records(
-        self, lacking: Sequence[str], baseline: Baseline
+        self, missing_records: Sequence[str], baseline: Baseline
     ) -> bool:
         """Return True if later records have results, and no running process holds a missing record."""
         inputs = self._recorder.inputs
         proven = [n for n in self.canaries if baseline.sink_lacking_results(n, {}) is not None]
         return bool(proven) and not any(
             name == SOME_RESULT or name in proven or inputs[name] in self._view.received
-            for name in lacking
+            for name in missing_records
         )
 
     def _first_run_idle_timeout_s(self) -> float:
@@ -255,7 +272,7 @@ class RunProgress:
             and (usage.commits or not counted)
         ):
             return max(
-                LONG_S, self.unfinished_work_wait_s
+                LONG_S, self.unfinished_work_timeout_s
             )  # it may write and commit in rare batches
         if not counted or not self.has_caught_up:
             limit_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)

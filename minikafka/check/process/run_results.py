@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from minikafka.check.baseline import Baseline
 from minikafka.check.input_records import find_record_ids
-from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.result_fields import fingerprint
 from minikafka.check.results import COMMAND, LOGS, AppResult, ResultSource, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
@@ -45,7 +45,7 @@ class RunResults:
         self,
         sources: Sequence[ResultSource],
         recorder: StepRecorder,
-        view: BrokerView,
+        view: ClientRequestObserver,
         topics: Sequence[str],
         baseline: Baseline | None,
         log: str | None,
@@ -99,13 +99,13 @@ class RunResults:
             )
             if results != self.results:
                 self.results = results
-                self._note_change()
+                self._record_result_change()
             now_s = self._recorder.now()
             self.read_s = began_s
             self.quickest_s = min(self.quickest_s, now_s - began_s)
             self._due_s = now_s + max(PAUSE_S, PAUSE_FACTOR * min(now_s - began_s, 1.0))
 
-    def _note_change(self) -> None:
+    def _record_result_change(self) -> None:
         self.counted = self._results_showing_progress()
         # A log can repeat a line, such as a status, with another time.
         is_exact = self._baseline is not None and self._baseline.compare == "ids"
@@ -127,7 +127,7 @@ class RunResults:
         baseline = self._baseline
         if baseline is not None:
             passed_on = (*baseline.dead_letter_topics, *baseline.intermediate_topics)
-            return baseline.relevant_results(self.results) + [
+            return baseline.select_results_to_compare(self.results) + [
                 result for result in self.results if result.sink in passed_on
             ]
         results = [result for result in self.results if not is_internal_topic(result.sink)]

@@ -108,7 +108,7 @@ class Sink:
     def __init__(self, name: str) -> None:
         self.name = name
 
-    def apply_gate(self, gate: WriteGate) -> AbstractContextManager[None]:
+    def intercept_writes(self, gate: WriteGate) -> AbstractContextManager[None]:
         """Send the writes through a gate, which opens at the end of the block at the latest."""
         raise NotImplementedError
 
@@ -141,7 +141,7 @@ class TopicSink(Sink):
         self.topic = topic
 
     @contextmanager
-    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
+    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
         """Add a fault rule for each action."""
         chosen: Action = "pass"
         faults: list[ActiveFault] = []
@@ -182,8 +182,8 @@ class GatedSink(Sink):
         self.writes = 0
 
     @contextmanager
-    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
-        """Let `admit_write` and `may_respond` follow the gate."""
+    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
+        """Let `await_fault_action_for_write` and `should_deliver_response` follow the gate."""
         self._gate = gate
         try:
             yield
@@ -192,7 +192,7 @@ class GatedSink(Sink):
             self._results_before = None
             gate.open()
 
-    async def admit_write(self, has_left: Callable[[], bool]) -> Action:
+    async def await_fault_action_for_write(self, has_left: Callable[[], bool]) -> Action:
         """Return `pass`, `error`, `cut` or `down` for a write, after any time for which it is held.
 
         Args:
@@ -222,7 +222,7 @@ class GatedSink(Sink):
             return "pass"
         return "pass" if action == "hold-response" else action
 
-    async def may_respond(self) -> bool:
+    async def should_deliver_response(self) -> bool:
         """Return False if a response must be lost, because it confirms a stored write."""
         gate = self._gate
         if gate is not None and gate.has_fired() and gate.upcoming == "hold-response":

@@ -51,7 +51,7 @@ class SqliteSink(Sink):
         return "\n".join(lines)
 
     @contextmanager
-    def apply_gate(self, gate: WriteGate) -> Iterator[None]:
+    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
         """Take the write locks, which block no reader, until the gate opens.
 
         A write waits for a lock, and fails when the program's busy timeout ends.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from minikafka.check.check_impossible import CheckImpossible, suggest_error_fix
-from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_context import ADDRESS, RunContext
 from minikafka.core.base.words import format_list
@@ -20,8 +20,12 @@ _CONNECT_ERROR = re.compile(
 _PORT_IN_USE = re.compile(r"already in use|EADDRINUSE", re.IGNORECASE)
 
 
-def crash_error(
-    context: RunContext, supervisor: ProgramSupervisor, view: BrokerView, *, has_input: bool
+def build_program_crash_error(
+    context: RunContext,
+    supervisor: ProgramSupervisor,
+    view: ClientRequestObserver,
+    *,
+    has_input: bool,
 ) -> CheckImpossible:
     """Return the error for a program that ends in a run without faults."""
     output = supervisor.output()
@@ -51,8 +55,8 @@ def crash_error(
     return CheckImpossible(why, output)
 
 
-def start_timeout_error(
-    context: RunContext, supervisor: ProgramSupervisor, view: BrokerView
+def error_if_start_timed_out(
+    context: RunContext, supervisor: ProgramSupervisor, view: ClientRequestObserver
 ) -> CheckImpossible | None:
     """Return the error for a program that fetches no input yet, if its time is over."""
     output = supervisor.output()

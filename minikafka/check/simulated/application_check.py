@@ -12,7 +12,7 @@ from typing import TypeVar
 import msgspec
 from msgspec import structs
 
-from minikafka.check.anomaly_cause import SETTINGS_AGAINST, is_related
+from minikafka.check.anomaly_cause import SETTINGS_AGAINST, are_causes_related
 from minikafka.check.baseline import Baseline
 from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible
@@ -38,10 +38,10 @@ TRIED_RUNS = 20  # for each setting; runs are not a proof, so the verdict gives 
 class ApplicationCheck:
     """The check of one application."""
 
-    def __init__(self, options: CheckOptions, progress: Progress, drive: Drive) -> None:
+    def __init__(self, options: CheckOptions, progress: Progress, run_coroutine: Drive) -> None:
         self._options = options
         self._progress = progress
-        self._drive = drive
+        self._drive = run_coroutine
         self._setup: dict[str, object] = {"options": options}
         self._baseline: Baseline
         self._runs: list[JudgedRun] = []
@@ -101,7 +101,7 @@ class ApplicationCheck:
         return run_seeds_on_dask(job, seeds, self._options.scheduler)
 
     def _run_without_faults(
-        self, function: str, seeds: Sequence[int], kind: type[T]
+        self, function: str, seeds: Sequence[int], result_type: type[T]
     ) -> list[T]:
         """Run the application without faults; return the data of the reports."""
         reports = sorted(self._run_in_workers(function, seeds), key=lambda report: report.seed)
@@ -111,7 +111,7 @@ class ApplicationCheck:
                     f"the application cannot be simulated: {_last_line(report)}; "
                     "run it as a program: minikafka check -- COMMAND"
                 )
-        return [msgspec.json.decode(report.text, type=kind) for report in reports]
+        return [msgspec.json.decode(report.text, type=result_type) for report in reports]
 
     def _build_input(self) -> CheckInput:
         options = self._options
@@ -173,7 +173,8 @@ class ApplicationCheck:
         ) as reports:
             for report in reports:
                 if not report.ok or any(
-                    other.anomaly == finding.anomaly and is_related(other.cause, finding.cause)
+                    other.anomaly == finding.anomaly
+                    and are_causes_related(other.cause, finding.cause)
                     for other in msgspec.json.decode(report.text, type=RunOutcome).findings
                 ):
                     return 0

@@ -41,7 +41,7 @@ class ApplicationFaults:
     Args:
         baseline: produce requests to its output topics may fail.
         records: number of input records.
-        allowed: the names of the faults that it may cause.
+        allowed_faults: the names of the faults that it may cause.
         last_replica: let leaders fail while they are the only replica in sync.
 
     Attributes:
@@ -58,7 +58,7 @@ class ApplicationFaults:
         baseline: Baseline,
         records: int,
         *,
-        allowed: Sequence[str],
+        allowed_faults: Sequence[str],
         last_replica: bool,
     ) -> None:
         self._simulation = simulation
@@ -69,7 +69,7 @@ class ApplicationFaults:
         self._records = records
         self._last_replica = last_replica
         self._draws = Random(f"{simulation.seed}:application")  # noqa: S311 - reproducible
-        self._allowed = allowed
+        self._allowed = allowed_faults
         exists = {"committed": baseline.usage.commits > 0, "acknowledged": bool(self._outputs)}
         self._steps = [kind for kind in _STEPS if exists.get(kind, True)]
         self.lasting = False
@@ -101,7 +101,7 @@ class ApplicationFaults:
     async def _wait_for_steps(self, kind: StepKind, count: int) -> None:
         """Wait until the application has made `count` more steps of a kind."""
         reached = asyncio.Event()
-        with self._recorder.trigger_at_step(kind, reached.set, count):
+        with self._recorder.call_after_nth_step(kind, reached.set, count):
             await reached.wait()
 
     async def _maybe_delay_fault(self) -> None:

@@ -41,13 +41,15 @@ class ApplicationFeed:
         self._transactions = transactions
         self._judged = True
 
-    async def write(self, records: Sequence[InputRecord], *, judged: bool = True) -> None:
+    async def write(
+        self, records: Sequence[InputRecord], *, check_results: bool = True
+    ) -> None:
         """Write records.
 
         Args:
-            judged: False for records whose results do not matter.
+            check_results: False for records whose results do not matter.
         """
-        self._judged = judged
+        self._judged = check_results
         await self._simulation.host("feed").spawn(self._write(records))
 
     async def _write(self, records: Sequence[InputRecord]) -> None:

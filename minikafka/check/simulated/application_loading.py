@@ -57,7 +57,7 @@ def _is_plain_main(app: Any) -> bool:
     return inspect.isfunction(app) and not _count_required_parameters(app)
 
 
-async def application_coroutine(app: Any, bootstrap: str) -> None:
+async def run_until_application_exits(app: Any, bootstrap: str) -> None:
     """Run an application until it ends. A function with a parameter gets the address."""
     if _is_faststream(app):
         await app.run()

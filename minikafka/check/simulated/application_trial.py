@@ -38,8 +38,8 @@ from minikafka.check.run_findings import assign_results_to_records, run_findings
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
 from minikafka.check.simulated.application_loading import (
-    application_coroutine,
     load_application,
+    run_until_application_exits,
     short_name,
 )
 from minikafka.check.simulated.application_process import ApplicationProcess
@@ -125,7 +125,9 @@ def check_importable(setup: Mapping[str, Any]) -> None:
     values = address_values(f"{host}:{port}")
     values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
     os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
-    os.environ.update((name, expand(value, values)) for name, value in options.pairs("env"))
+    os.environ.update(
+        (name, expand(value, values)) for name, value in options.name_value_pairs("env")
+    )
     os.chdir(options.folder)
     platform.platform()  # its first call starts a process, which a run refuses
     with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
@@ -324,7 +326,7 @@ class _Trial:
                     self._calls,
                     baseline,
                     len(self._input.records),
-                    allowed=self._setup.options.faults,
+                    allowed_faults=self._setup.options.faults,
                     last_replica=bool(self._topic_settings),
                 )
                 causing = simulation.loop.create_task(self._faults.inject())
@@ -342,7 +344,7 @@ class _Trial:
         run = self.observed = await recorder.build_observed_run(results, self._decoder)
         run.before = before
         run.owners = owners
-        run.unseen = self._calls.unretrieved_errors()
+        run.unseen = self._calls.sends_with_unchecked_errors()
         run.output = list(self._lines)
         run.errors = sum(log.errors for log in self._logs.values())
 
@@ -385,7 +387,7 @@ class _Trial:
             baseline is not None
             and baseline.compare == "ids"
             and "abort-input" in options.faults
-            and (baseline.usage.transactional or options.asks_for("abort-input"))
+            and (baseline.usage.transactional or options.is_fault_requested("abort-input"))
             and simulation.rng.random() < TRANSACTIONS
         )
         host = _create_application_host(simulation, options)
@@ -394,7 +396,7 @@ class _Trial:
         self._feed = ApplicationFeed(
             simulation, recorder, self._calls.leader_name, transactions=transactions
         )
-        if self._input.schemas or options.uses("registry"):
+        if self._input.schemas or options.uses_placeholder("registry"):
             await self._start_registry(simulation, host)
         self._topics = TopicResults(simulation.cluster, self._output_topics, self._decoder)
         return host
@@ -451,7 +453,7 @@ class _Trial:
             nonlocal processes
             processes += 1
             again = getattr(reimport_module(module), name) if processes > 1 else application
-            return application_coroutine(again, bootstrap)
+            return run_until_application_exits(again, bootstrap)
 
         return start
 
@@ -491,14 +493,14 @@ class _Trial:
             for n in await self._unfinished_records()
         ):
             await self._feed.write(
-                given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)], judged=False
+                given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)], check_results=False
             )
             await self._wait_until_idle(simulation)
         if self._baseline is not None or self._seed:
             return None
         results = await self._read_results()
         copies = given.records[-COPIES:]
-        await self._feed.write([*copies, *given.spare[-NEW_RECORDS:]], judged=False)
+        await self._feed.write([*copies, *given.spare[-NEW_RECORDS:]], check_results=False)
         await self._wait_until_idle(simulation)
         later = [
             result
@@ -525,7 +527,7 @@ class _Trial:
             quiet_s = max(QUIET_S, TIMEOUT_FACTOR * self._calls.session_s)
             if not unfinished:
                 quiet_s = SETTLE_S
-            elif self._has_partitions():
+            elif self._is_consuming_partitions():
                 quiet_s = self._quiet_s
             left_s = steps[-1].at_s + quiet_s - simulation.now
             if left_s <= 0 and not (self._faults is not None and self._faults.lasting):
@@ -560,7 +562,7 @@ class _Trial:
             if name in lacking or (commits and not recorder.is_committed(recorder.inputs[name]))
         ]
 
-    def _has_partitions(self) -> bool:
+    def _is_consuming_partitions(self) -> bool:
         """Return True if the application reads from its partitions since its last start."""
         if self._faults is not None and self._faults.lasting:
             return False

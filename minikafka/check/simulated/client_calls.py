@@ -17,7 +17,7 @@ from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
 from minikafka.check.application_run import Position
 from minikafka.check.simulated.result_topics import (
-    fit_topic_to_brokers,
+    limit_replicas_to_broker_count,
     new_topic_durability_settings,
 )
 from minikafka.check.step_recorder import StepRecorder
@@ -71,7 +71,7 @@ class ClientCalls:
         leader = self.leaders.get((topic, partition))
         return "a broker" if leader is None else f"broker {leader}"
 
-    def unretrieved_errors(self) -> list[int]:
+    def sends_with_unchecked_errors(self) -> list[int]:
         """Return the numbers of the results whose error the application has not retrieved."""
         return [number for number, future in self._futures.items() if future._log_traceback]
 
@@ -202,20 +202,20 @@ class ClientCalls:
         future.add_done_callback(lambda _: self._on_send_done(number))
         return future
 
-    def _on_send_done(self, number: int) -> None:
-        future = self._futures[number]
+    def _on_send_done(self, send_number: int) -> None:
+        future = self._futures[send_number]
         if future.cancelled():
             return
         # `exception()` would mark the error as retrieved by the application.
         error = future._exception
         if error is not None:
-            self._recorder.add("refused", text=type(error).__name__, number=number)
+            self._recorder.add("refused", text=type(error).__name__, number=send_number)
         elif (result := future.result()) is None:
-            self._recorder.add("unconfirmed", number=number)
+            self._recorder.add("unconfirmed", number=send_number)
         else:
             position = Position(result.topic, result.partition, result.offset)
             self._recorder.add(
-                "acknowledged", (), position, self.leader_name(*position[:2]), number
+                "acknowledged", (), position, self.leader_name(*position[:2]), send_number
             )
 
     # --- topics ------------------------------------------------------------------------------
@@ -232,5 +232,5 @@ class ClientCalls:
         self._recorder.usage.created |= {
             topic.name: new_topic_durability_settings(topic) for topic in topics
         }
-        fitted = [fit_topic_to_brokers(topic, self._brokers) for topic in topics]
+        fitted = [limit_replicas_to_broker_count(topic, self._brokers) for topic in topics]
         return await original(client, fitted, *args, **options)

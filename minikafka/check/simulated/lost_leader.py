@@ -21,31 +21,31 @@ _LEADS_S = 4.0
 
 async def lose_leader(
     simulation: Simulation,
-    draws: Random,
+    rng: Random,
     topic: str,
-    acknowledged: Callable[[], Awaitable[None]],
+    wait_for_ack: Callable[[], Awaitable[None]],
 ) -> None:
     """Let the leader of a partition lose power while its followers are behind.
 
     Args:
-        acknowledged: waits until the leader has acknowledged a result. The power loss follows.
+        wait_for_ack: waits until the leader has acknowledged a result. The power loss follows.
     """
     leader = simulation.broker(simulation.cluster.leader(topic, 0) or 1)
     followers = [other.host.name for other in simulation.brokers if other is not leader]
     simulation.network.set_link(leader.host.name, followers, latency=_SLOW_S)
     with suppress(TimeoutError):
-        await asyncio.wait_for(acknowledged(), _ACK_TIMEOUT_S)
+        await asyncio.wait_for(wait_for_ack(), _ACK_TIMEOUT_S)
     leader.crash("power")
     simulation.network.clear_links()
-    await asyncio.sleep(draws.uniform(*_DOWN_S))
+    await asyncio.sleep(rng.uniform(*_DOWN_S))
     leader.restart()
 
 
 async def lose_last_replica(
     simulation: Simulation,
-    draws: Random,
+    rng: Random,
     topic: str,
-    acknowledged: Callable[[], Awaitable[None]],
+    wait_for_ack: Callable[[], Awaitable[None]],
 ) -> None:
     """Let the leader of a partition fail while it is the only replica in sync.
 
@@ -53,7 +53,7 @@ async def lose_last_replica(
     leader loses power and its unflushed data, and returns before the followers.
 
     Args:
-        acknowledged: waits until the leader has acknowledged a result.
+        wait_for_ack: waits until the leader has acknowledged a result.
     """
     cluster = simulation.cluster
     network = simulation.network
@@ -67,11 +67,11 @@ async def lose_last_replica(
             network.partition(simulation.broker(follower).host, hosts)
     with suppress(TimeoutError):
         await simulation.wait_until(lambda: cluster.describe(topic, 0).isr == {number}, _ISR_S)
-        await asyncio.wait_for(acknowledged(), _ACK_TIMEOUT_S)
-    if draws.random() < 0.5:
+        await asyncio.wait_for(wait_for_ack(), _ACK_TIMEOUT_S)
+    if rng.random() < 0.5:
         leader.crash("kill")
         network.heal()
-        await asyncio.sleep(draws.uniform(*_DOWN_S))
+        await asyncio.sleep(rng.uniform(*_DOWN_S))
         leader.restart()
     else:
         leader.crash("power")

@@ -51,7 +51,7 @@ def _replica_count(topic: NewTopic) -> int:
     return next(counts, topic.replication_factor)
 
 
-def fit_topic_to_brokers(topic: NewTopic, brokers: int) -> NewTopic:
+def limit_replicas_to_broker_count(topic: NewTopic, brokers: int) -> NewTopic:
     """Return the topic, adapted to the number of brokers. Most runs have only one broker."""
     if brokers > 1 and _replica_count(topic) <= brokers:
         return topic

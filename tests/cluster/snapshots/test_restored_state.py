@@ -14,7 +14,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.http.coordinator_queries import groups_of, transactions_of
+from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions
 from minikafka.sim.clients.own_producer import OwnProducer
 
 CONFIG = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2}
@@ -151,8 +151,8 @@ async def everything(cluster: AsyncCluster) -> dict[str, Any]:
             for broker, node in cluster._nodes.items()
             for partition in node.broker.replicas
         },
-        "groups": await groups_of(cluster),
-        "transactions": await transactions_of(cluster),
+        "groups": await fetch_all_groups(cluster),
+        "transactions": await fetch_all_transactions(cluster),
     }
 
 

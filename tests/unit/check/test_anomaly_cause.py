@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from minikafka.check.anomaly_cause import AnomalyCause, cures_of
+from minikafka.check.anomaly_cause import AnomalyCause, suggest_fixes_for_cause
 from minikafka.check.application_anomalies import find_anomalies
 from minikafka.check.application_run import (
     ApplicationRun,
@@ -99,19 +99,21 @@ def test_cause_of_a_duplicate_result_depends_on_idempotence(
 
 def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
     """Kafka's transactions do not cover other effects."""
-    assert len(cures_of(AnomalyCause.COMMIT_LATE, "", has_topics=True)) == 2
-    assert cures_of(AnomalyCause.COMMIT_LATE, "", has_topics=False) == [
+    assert len(suggest_fixes_for_cause(AnomalyCause.COMMIT_LATE, "", has_topics=True)) == 2
+    assert suggest_fixes_for_cause(AnomalyCause.COMMIT_LATE, "", has_topics=False) == [
         "let readers of the result ignore repeated keys"
     ]
 
 
 def test_suggested_fix_is_specific_to_the_client_library() -> None:
-    assert cures_of(AnomalyCause.RETRY, "aiokafka-0.12", has_topics=True) == [
+    assert suggest_fixes_for_cause(AnomalyCause.RETRY, "aiokafka-0.12", has_topics=True) == [
         "set enable_idempotence=True"
     ]
     assert (
         "FetchMessage"
-        in cures_of(AnomalyCause.COMMITTED_EARLY, "kafka-go", has_topics=True)[-1]
+        in suggest_fixes_for_cause(AnomalyCause.COMMITTED_EARLY, "kafka-go", has_topics=True)[
+            -1
+        ]
     )
 
 
@@ -128,7 +130,10 @@ def test_suggested_fix_uses_the_setting_name_of_the_client_library(
     client: str, setting: str
 ) -> None:
     """The name of confluent-kafka contains that of kafka-python."""
-    assert setting in cures_of(AnomalyCause.COMMITTED_BY_TIMER, client, has_topics=True)[0]
+    assert (
+        setting
+        in suggest_fixes_for_cause(AnomalyCause.COMMITTED_BY_TIMER, client, has_topics=True)[0]
+    )
 
 
 def test_running_process_is_not_accused_of_an_early_commit() -> None:

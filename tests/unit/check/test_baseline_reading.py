@@ -102,8 +102,8 @@ def test_times_and_uuids_are_ignored(word: str) -> None:
         )
 
     found = baseline(of_day(1), of_day(2))
-    assert found.differences(of_day(3).results) == ([], [])
-    assert len(found.differences(of_day(3, cents=6).results)[0]) == 50
+    assert found.missing_and_extra_results(of_day(3).results) == ([], [])
+    assert len(found.missing_and_extra_results(of_day(3, cents=6).results)[0]) == 50
 
 
 def test_values_that_cannot_be_decoded_never_pass_as_checked() -> None:
@@ -114,7 +114,7 @@ def test_values_that_cannot_be_decoded_never_pass_as_checked() -> None:
         return replace(plain, results=[replace(r, undecoded=reason) for r in plain.results])
 
     same = baseline(binary("a"), binary("a"))
-    assert len(same.differences(binary("b").results)[0]) == 50
+    assert len(same.missing_and_extra_results(binary("b").results)[0]) == 50
     for runs in ([binary("a"), binary("b")], [binary("a", "it ends too early")]):
         with pytest.raises(CheckImpossible, match=r"cannot be decoded.*--ignore bytes"):
             baseline(*runs)
@@ -131,7 +131,7 @@ def test_raw_bytes_that_hide_some_ids_are_compared_as_a_whole() -> None:
     """The byte behind an id is a letter in half of the results."""
     plain = run(f"\x0e{name}{'x' if n % 2 else '!'}" for n, name in enumerate(INPUTS))
     binary = replace(plain, results=[replace(r, undecoded=NO_SCHEMA) for r in plain.results])
-    assert len(baseline(binary, binary).differences(binary.results[:-1])[0]) == 1
+    assert len(baseline(binary, binary).missing_and_extra_results(binary.results[:-1])[0]) == 1
 
 
 @pytest.mark.parametrize("errors", [2, 50])

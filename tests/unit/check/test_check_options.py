@@ -72,13 +72,16 @@ def test_invalid_option_gives_a_one_line_error(
 
 def test_replay_command_is_shell_quoted_and_omits_pyproject_options() -> None:
     assert (
-        read_options("shop", {"records": 9}).again(3)
+        read_options("shop", {"records": 9}).replay_command(3)
         == "minikafka check shop --records 9 --seed 3"
     )
     options = read_options(
         None, {"program": ["a", "b c"], "key": "$x", "at_least_once": True, "runs": 9}
     )
-    assert options.again(0) == "minikafka check --key '$x' --at-least-once --seed 0 -- a 'b c'"
+    assert (
+        options.replay_command(0)
+        == "minikafka check --key '$x' --at-least-once --seed 0 -- a 'b c'"
+    )
 
 
 @pytest.mark.parametrize(

@@ -27,7 +27,7 @@ def test_verdict_remarks_on_a_placeholder_replaced_in_inline_code() -> None:
         work.close()
         return Verdict(options, "basis", 1, remarks=["of a run"])
 
-    first, second = execute_check(options, drive=drive).remarks
+    first, second = execute_check(options, run_coroutine=drive).remarks
     assert first.startswith(REMARK)
     assert second == "of a run"
 

@@ -13,7 +13,10 @@ from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.omissions import REASONS
-from minikafka.check.process.further_input import can_share_runs, extend_baseline
+from minikafka.check.process.further_input import (
+    can_combine_episodes_in_one_run,
+    extend_baseline,
+)
 from minikafka.check.results import COMMAND, STDOUT, AppResult
 from minikafka.check.run_findings import run_findings
 from tests.house.tree import ROOT
@@ -137,7 +140,9 @@ def test_counter_that_skips_values_and_ends_too_high_has_counted_twice():
 @pytest.mark.parametrize("ids", IDS)
 def test_episodes_share_a_run_only_if_each_result_has_one_id(ids):
     first = observed(rows_of(["price"], ids, NUMBERS, 0))
-    assert can_share_runs(baseline_for(["price"], ids), first) == (ids == "each")
+    assert can_combine_episodes_in_one_run(baseline_for(["price"], ids), first) == (
+        ids == "each"
+    )
 
 
 def test_baseline_is_extended_only_up_to_the_first_record_on_which_runs_disagree():

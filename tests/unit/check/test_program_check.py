@@ -11,7 +11,7 @@ from minikafka.check.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import CheckInput
@@ -30,7 +30,7 @@ def check_after(
     check = ProgramCheck(options, Progress(), asyncio.run)
     check._first = ObservedRun([], {}, [])
     check._baseline = Baseline([], ["orders"], usage=KafkaUsage(serves_requests=serves))
-    choice = EpisodeChoice(options, CheckInput(), check._baseline, is_single=False)
+    choice = FaultEpisodeSelector(options, CheckInput(), check._baseline, is_single=False)
 
     async def play(*_):
         return ObservedRun([], {}, [], episodes=[report]), list(findings)

@@ -36,7 +36,7 @@ async def test_logged_errors_do_not_count_as_results() -> None:
 def test_dead_letters_are_recognized_by_topic_or_header_name(
     topic: str, headers: str, is_dead: bool
 ) -> None:
-    assert AppResult(Position(topic, 0, 0), None, "", headers).looks_rejected == is_dead
+    assert AppResult(Position(topic, 0, 0), None, "", headers).looks_like_dead_letter == is_dead
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.consume_command import FORMATS
-from minikafka.cli.produce_command import record_of_line, split_into_batches
+from minikafka.cli.produce_command import parse_line_as_record, split_into_batches
 from minikafka.cli.stdin_lines import read_chunks, split_lines
 from minikafka.cluster.client.values import Outgoing
 from minikafka.cluster.views.partition_state import Record
@@ -19,18 +19,18 @@ RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
 
 def test_key_stands_before_the_first_separator() -> None:
     """The rest of the line, further separators included, is the value."""
-    assert record_of_line(b"k::a::b", b"::", ()) == Outgoing(b"k", b"a::b")
+    assert parse_line_as_record(b"k::a::b", b"::", ()) == Outgoing(b"k", b"a::b")
 
 
 def test_line_without_separator_has_no_key() -> None:
     """No key is not an empty key."""
-    assert record_of_line(b"value", b":", ()) == Outgoing(None, b"value")
-    assert record_of_line(b":value", b":", ()) == Outgoing(b"", b"value")
+    assert parse_line_as_record(b"value", b":", ()) == Outgoing(None, b"value")
+    assert parse_line_as_record(b":value", b":", ()) == Outgoing(b"", b"value")
 
 
 def test_every_record_gets_the_headers() -> None:
     headers = (("source", b"test"),)
-    assert record_of_line(b"v", None, headers).headers == headers
+    assert parse_line_as_record(b"v", None, headers).headers == headers
 
 
 def test_batches_keep_order_and_stay_small() -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from minikafka.bench.matrix.all_tables import cell_of
-from minikafka.bench.matrix.results import results_from_text
+from minikafka.bench.matrix.results import results_from_json
 from minikafka.cli import matrix_command
 from minikafka.cli.command_line import run
 from minikafka.cli.failures import UsageFailed
@@ -84,7 +84,7 @@ def test_write_option_saves_the_matrix_page_and_its_results(tmp_path: Path) -> N
     path = tmp_path / "page.md"
     assert run(["matrix", "--seeds", "1", "--write", str(path)]) == 0
     assert "### Further settings" in path.read_text("utf-8")
-    assert len(results_from_text((tmp_path / "page.json").read_text("utf-8"))) > 200
+    assert len(results_from_json((tmp_path / "page.json").read_text("utf-8"))) > 200
 
 
 @pytest.mark.parametrize(

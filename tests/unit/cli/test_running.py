@@ -32,7 +32,7 @@ async def lingering(more: int) -> int:
 def test_signal_lets_the_command_clean_up() -> None:
     """A clean end by a signal gives exit code 0."""
     assert run_until_signal(lingering(0)) == 0
-    assert run_until_signal(lingering(0), hurry=True) == 0
+    assert run_until_signal(lingering(0), exit_on_second_signal=True) == 0
 
 
 def test_second_signal_exits_at_once_if_hurry_is_set(
@@ -42,7 +42,7 @@ def test_second_signal_exits_at_once_if_hurry_is_set(
     monkeypatch.setattr(os, "_exit", codes.append)
     run_until_signal(lingering(1))
     assert codes == []
-    run_until_signal(lingering(1), hurry=True)
+    run_until_signal(lingering(1), exit_on_second_signal=True)
     assert codes == [128 + signal.SIGTERM]
 
 

@@ -21,7 +21,10 @@ def test_each_axis_covers_its_value_with_few_distinct_numbers() -> None:
             assert (
                 2 <= len(set(map(number_text, axis.ticks))) == len(axis.ticks) <= steps_max + 1
             )
-            assert (axis.share(-1), axis.share(axis.high * 2)) == (0, 1)
+            assert (axis.fraction_along_axis(-1), axis.fraction_along_axis(axis.high * 2)) == (
+                0,
+                1,
+            )
 
 
 def test_ticks_are_round() -> None:
@@ -30,5 +33,5 @@ def test_ticks_are_round() -> None:
     assert linear_axis(1).ticks == (0, 1)
     assert linear_axis(525).ticks == (0, 200, 400, 600)
     assert time_axis(3600, 9).ticks == (0, 600, 1200, 1800, 2400, 3000, 3600)
-    assert log_axis(2, 900).share(10) == pytest.approx(1 / 3)
+    assert log_axis(2, 900).fraction_along_axis(10) == pytest.approx(1 / 3)
     assert list(map(number_text, (0, 0.1, 100, 2e6))) == ["0", "0.1", "100", "2,000,000"]

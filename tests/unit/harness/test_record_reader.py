@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.cluster.client.values import partition_for_key
 from minikafka.harness.input_sources import RecordMaker, read_sources
-from minikafka.harness.record_reader import read_entries
+from minikafka.harness.record_reader import parse_records_or_values
 from minikafka.harness.user_files import InvalidInput
 
 DUMPED = (
@@ -18,8 +18,8 @@ HAND_WRITTEN = '{"key": "k", "value": {"price": 1.10}, "headers": {"try": 3}}'
 
 
 def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
-    _, entry = read_entries(f"{DUMPED}\n{HAND_WRITTEN}", "in", "--input")
-    record = RecordMaker({"t": 50}).of_line("t", entry)
+    _, entry = parse_records_or_values(f"{DUMPED}\n{HAND_WRITTEN}", "in", "--input")
+    record = RecordMaker({"t": 50}).build_from_line("t", entry)
     assert (record.key, record.value) == (b"k", b'{"price": 1.10}')
     assert record.headers == (("try", b"3"),)
     assert record.partition == partition_for_key(b"k", 50)
@@ -27,7 +27,7 @@ def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
 
 def test_object_with_further_fields_is_a_plain_value() -> None:
     line = '{"key": "k", "value": 1, "unit": "kg"}'
-    assert read_entries(line, "in", "--input") == [line]
+    assert parse_records_or_values(line, "in", "--input") == [line]
 
 
 def test_events_with_a_key_and_a_value_stay_values_with_a_warning(tmp_path, caplog) -> None:
@@ -51,9 +51,9 @@ def test_events_with_a_key_and_a_value_stay_values_with_a_warning(tmp_path, capl
 )
 def test_damaged_record_is_refused_with_its_line_number(damaged: str) -> None:
     with pytest.raises(InvalidInput, match="line 3 of in is not a record"):
-        read_entries(f"{DUMPED}\n\n{damaged}\n{DUMPED}\n", "in", "--input")
+        parse_records_or_values(f"{DUMPED}\n\n{damaged}\n{DUMPED}\n", "in", "--input")
     with pytest.raises(InvalidInput, match="line 1 of in is not a record"):
-        read_entries(f"{damaged}\n{DUMPED}\n", "in", "--input")
+        parse_records_or_values(f"{damaged}\n{DUMPED}\n", "in", "--input")
 
 
 def test_data_file_without_at_sign_is_refused(tmp_path: Path) -> None:

@@ -13,7 +13,7 @@ import pytest
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.steps import run_all_steps
-from minikafka.http.changes import diff_overviews, offsets_event
+from minikafka.http.changes import build_changed_offsets_event, diff_overviews
 from tests.house.tree import ROOT
 
 MODEL = ROOT / "minikafka" / "http" / "console" / "model.js"
@@ -100,7 +100,10 @@ def test_console_model_applies_server_events() -> None:
     topic = TopicState("orders", "id", False, {}, (partition,), ({},))
     before = Overview("c", None, 1, brokers, {}, 0)
     now = Overview("c", 2, 2, brokers, {"orders": topic}, 0)
-    told = [*run_all_steps(diff_overviews(before, now)), offsets_event(before, now)]
+    told = [
+        *run_all_steps(diff_overviews(before, now)),
+        build_changed_offsets_event(before, now),
+    ]
     events = [(each.kind, {"time_ms": 0, **each.data}) for each in told if each is not None]
     state = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
         [leader, leaderEpoch, replicas, isr, highWatermark, underReplicated])(

@@ -7,7 +7,7 @@ from dataclasses import replace
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.base.steps import run_all_steps
-from minikafka.http.changes import diff_overviews, offsets_event
+from minikafka.http.changes import build_changed_offsets_event, diff_overviews
 
 PARTITION = PartitionState(
     topic="orders",
@@ -87,20 +87,20 @@ def test_reassignment_emits_a_replicas_event() -> None:
 
 
 def test_offsets_event_is_emitted_only_for_changed_offsets() -> None:
-    first = offsets_event(None, BEFORE)
+    first = build_changed_offsets_event(None, BEFORE)
     assert first is not None
     ends = {"1": 5, "2": 5}
     line = {"partition": 0, "high_watermark": 5, "log_start_offset": 0, "log_end_offsets": ends}
     assert (first.kind, first.data) == ("offsets", {"topics": {"orders": [line]}})
-    assert offsets_event(BEFORE, BEFORE) is None
+    assert build_changed_offsets_event(BEFORE, BEFORE) is None
     states = {1: ReplicaState(0, 7, 5, 5), 2: ReplicaState(0, 5, 5, 5)}
-    after = offsets_event(BEFORE, with_partition(replica_states=states))
+    after = build_changed_offsets_event(BEFORE, with_partition(replica_states=states))
     assert after is not None
     assert after.data["topics"]["orders"][0]["log_end_offsets"] == {"1": 7, "2": 5}
 
 
 def test_leader_change_emits_an_offsets_event_without_new_records() -> None:
     """A new leader has another high watermark; without a leader it is None."""
-    after = offsets_event(BEFORE, with_partition(leader=None))
+    after = build_changed_offsets_event(BEFORE, with_partition(leader=None))
     assert after is not None
     assert after.data["topics"]["orders"][0]["high_watermark"] is None

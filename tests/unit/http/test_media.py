@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.fields import Blob, validate_value
-from minikafka.http.media import Media, decode, encode, media_of, negotiate_media
+from minikafka.http.media import Media, decode, encode, negotiate_media, parse_content_type
 
 BOTH: tuple[Media, Media] = ("json", "msgpack")
 
@@ -46,7 +46,7 @@ def test_unsupported_accept_header_gets_406(accept: str) -> None:
 def test_body_in_another_type_gets_415(content_type: str) -> None:
     """Any web page can send a form with these types."""
     with pytest.raises(HttpError) as caught:
-        media_of(content_type)
+        parse_content_type(content_type)
     assert caught.value.status == 415
 
 

@@ -38,7 +38,7 @@ def text() -> str:
     metrics.add_partition(partition, topic.log_bytes[0])
     for name in ("produce_byte_rate", "fetch_byte_rate", "request_time"):
         metrics.add_rate(1, ClientRate(name, "ann", "", 12.3))
-    return b"".join(metrics.parts()).decode()
+    return b"".join(metrics.render_chunks()).decode()
 
 
 def test_every_line_is_a_sample_or_a_comment() -> None:

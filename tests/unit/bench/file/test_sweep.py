@@ -7,7 +7,7 @@ import pytest
 from minikafka.bench.experiment import FaultStep
 from minikafka.bench.fault_kinds import FAULT_KINDS
 from minikafka.bench.file.sweep import read_sweep
-from minikafka.cli.bench_built_in import built_in_files
+from minikafka.cli.bench_built_in import built_in_experiment_files
 
 pytest.importorskip("aiokafka")
 
@@ -185,10 +185,10 @@ def test_too_many_rows_are_refused():
     assert "use at most 1,000" in refusal(changes={"sweep.seed": list(range(501))})
 
 
-@pytest.mark.parametrize("name", built_in_files())
+@pytest.mark.parametrize("name", built_in_experiment_files())
 def test_built_in_experiments_are_valid(name):
     pytest.importorskip("confluent_kafka")
-    assert rows(built_in_files()[name].read_text("utf-8"))
+    assert rows(built_in_experiment_files()[name].read_text("utf-8"))
 
 
 @pytest.mark.parametrize("name", FAULT_KINDS)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import TABLES, all_cells, cell_of, chosen_cells
+from minikafka.bench.matrix.all_tables import TABLES, all_cells, cell_of, select_matrix_cells
 from minikafka.bench.matrix.table import LETTERS
 
 
@@ -28,7 +28,7 @@ def test_cell_is_found_by_its_key() -> None:
 
 
 def test_settings_filter_selects_the_matching_rows() -> None:
-    cells = chosen_cells(["acks=all, min.insync.replicas=2"], ["leader-killed"])
+    cells = select_matrix_cells(["acks=all, min.insync.replicas=2"], ["leader-killed"])
     assert cells
     assert all("acks=all, min.insync.replicas=2" in cell.row.title for cell in cells)
 
@@ -46,7 +46,7 @@ def test_settings_filter_selects_the_matching_rows() -> None:
 )
 def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: str) -> None:
     """The matrix takes the names that the cluster, `check` and `bench` use."""
-    assert chosen_cells([], [fault]) == chosen_cells([], [column]) != []
+    assert select_matrix_cells([], [fault]) == select_matrix_cells([], [column]) != []
 
 
 @pytest.mark.parametrize(
@@ -60,4 +60,4 @@ def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: st
 )
 def test_unknown_names_are_refused(rows: list[str], faults: list[str], message: str) -> None:
     with pytest.raises(ValueError, match=message):
-        chosen_cells(rows, faults)
+        select_matrix_cells(rows, faults)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.bench.matrix.all_tables import all_cells
 from minikafka.bench.matrix.page import render_page, results_grid
-from minikafka.bench.matrix.results import CellResult, results_from_text, results_text
+from minikafka.bench.matrix.results import CellResult, results_from_json, results_to_json
 
 
 def results() -> list[CellResult]:
@@ -18,7 +18,7 @@ def results() -> list[CellResult]:
 
 def test_page_is_the_same_from_stored_results() -> None:
     """Stored results give the same page, so `make docs` need not run the matrix."""
-    assert render_page(results_from_text(results_text(results()))) == render_page(results())
+    assert render_page(results_from_json(results_to_json(results()))) == render_page(results())
 
 
 def test_page_explains_each_fault_and_each_loss() -> None:

@@ -7,11 +7,11 @@ from collections.abc import Iterable
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import chosen_cells
+from minikafka.bench.matrix.all_tables import select_matrix_cells
 from minikafka.bench.matrix.results import (
     CellResult,
     describe_run,
-    letters_with_seeds,
+    format_outcomes_with_first_seed,
     summarize_cell,
 )
 from minikafka.sim.runner.job import Report
@@ -19,7 +19,7 @@ from minikafka.sim.runner.job import Report
 
 def result(settings: str, fault: str, runs: Iterable[str]) -> CellResult:
     """Return the result of a cell whose runs have these letters; `!` is a run that failed."""
-    made = CellResult(chosen_cells([settings], [fault])[0])
+    made = CellResult(select_matrix_cells([settings], [fault])[0])
     for seed, letters in enumerate(runs):
         if letters == "!":
             made.add(
@@ -50,8 +50,11 @@ def test_missing_or_forbidden_outcomes_and_failed_runs_are_reported(
 
 
 def test_cell_shows_the_first_seed_of_each_outcome() -> None:
-    assert letters_with_seeds(result("acks=1", "leader-killed", ["", "R", "LR"])) == "L₂ R₁"
-    assert letters_with_seeds(result("acks=all", "leader-killed", ["", ""])) == "–"
+    assert (
+        format_outcomes_with_first_seed(result("acks=1", "leader-killed", ["", "R", "LR"]))
+        == "L₂ R₁"
+    )
+    assert format_outcomes_with_first_seed(result("acks=all", "leader-killed", ["", ""])) == "–"
 
 
 def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
@@ -62,7 +65,7 @@ def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
 
 
 def test_run_report_lists_the_events_the_result_and_the_reason() -> None:
-    [cell, *_] = chosen_cells(["acks=1"], ["leader-killed"])
+    [cell, *_] = select_matrix_cells(["acks=1"], ["leader-killed"])
     outcome = {"story": [(0.5, "it is killed"), (1.25, "it is gone")], "counts": {"L": 2}}
     assert describe_run(cell, outcome) == [
         "acks=1, min.insync.replicas=1. The leader's process is killed.",

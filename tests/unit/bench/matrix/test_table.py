@@ -23,7 +23,7 @@ def test_outcome_counts_lost_duplicated_and_reordered_records(
     stored: list[int], expected: dict[str, tuple[str, int]]
 ) -> None:
     outcome = CellOutcome()
-    outcome.count_orders([1, 2, 3, 4], stored, "LDR")
+    outcome.count_delivery_anomalies([1, 2, 3, 4], stored, "LDR")
     assert {
         letter: (name, outcome.counts[letter]) for letter, name in outcome.examples.items()
     } == expected
@@ -32,5 +32,5 @@ def test_outcome_counts_lost_duplicated_and_reordered_records(
 def test_only_the_requested_kinds_of_anomaly_are_counted() -> None:
     """The order of a consumer's results does not matter."""
     outcome = CellOutcome()
-    outcome.count_orders([1, 2, 3], [2, 1], "LD")
+    outcome.count_delivery_anomalies([1, 2, 3], [2, 1], "LD")
     assert outcome.examples == {"L": "order-3"}

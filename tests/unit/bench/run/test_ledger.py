@@ -109,9 +109,9 @@ def test_time_between_two_planned_records_is_no_pause():
     account = ledger(rate=0.1)
     account.record_acks(0, AckedRun(0, 0, 1, 0.25, 0))
     account.record_acks(0, AckedRun(0, 1, 1, 10.25, 1))
-    account.close_stalls(15.0)
+    account.record_unfinished_stalls(15.0)
     assert account.stalls.longest_s == 0.25
-    account.close_stalls(25.0)
+    account.record_unfinished_stalls(25.0)
     assert account.stalls.longest_s == 5.0
 
 

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from minikafka.bench.experiment import Experiment
-from minikafka.bench.run.stories import unused_keys
+from minikafka.bench.run.stories import describe_unused_settings
 
 RUNNING = {"bootstrap_servers": "localhost:9092"}
 LOGIN = {"client_config": {"security.protocol": "SSL"}}
@@ -23,5 +23,5 @@ LOGIN = {"client_config": {"security.protocol": "SSL"}}
 def test_key_without_an_effect_gets_a_note(cluster, producer, unused):
     """The note names exactly the keys that the run does not use."""
     content = {"cluster": cluster, "producers": [{"topic": "orders", **producer}]}
-    notes = list(unused_keys(msgspec.convert(content, Experiment)))
+    notes = list(describe_unused_settings(msgspec.convert(content, Experiment)))
     assert [unused in note for note in notes] == [True] * bool(unused)

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.check.application_run import Position
 from minikafka.check.baseline import Baseline
-from minikafka.check.episodes.commit_rule import CommitRule
+from minikafka.check.episodes.commit_rule import EarlyCommitDetector
 from minikafka.check.results import AppResult
 from minikafka.check.step_recorder import StepRecorder
 
@@ -28,15 +28,15 @@ def run():
         results=SimpleNamespace(read=read),
         during_reading=lambda: None,
     )
-    run.rule = CommitRule(run)
+    run.rule = EarlyCommitDetector(run)
     run.recorder.inputs = {f"order-{n}": Position("orders", 0, n) for n in (0, 1)}
     run.recorder.committed["orders", 0] = 1
     return run
 
 
 async def test_committed_record_without_a_result_is_flagged(run):
-    assert run.rule.committed_without_result() == ["order-0"]
-    assert await run.rule.is_broken()
+    assert run.rule.committed_records_lacking_results() == ["order-0"]
+    assert await run.rule.has_commit_without_result()
 
 
 async def test_record_that_is_committed_during_the_reading_is_not_suspected(run):
@@ -45,16 +45,16 @@ async def test_record_that_is_committed_during_the_reading_is_not_suspected(run)
         run.recorder.committed["orders", 0] = 2
 
     run.during_reading = go_on
-    assert not await run.rule.is_broken()
+    assert not await run.rule.has_commit_without_result()
 
 
 async def test_record_that_waits_in_a_retry_topic_is_not_suspected(run):
     run.progress.uncommitted_forwarded_records = lambda: [
         AppResult(Position("retry", 0, 0), None, "order-0")
     ]
-    assert not await run.rule.is_broken()
+    assert not await run.rule.has_commit_without_result()
 
 
 async def test_loss_of_an_earlier_fault_does_not_end_the_next_one(run):
-    run.rule.excuse_earlier_records()
-    assert not await run.rule.is_broken()
+    run.rule.ignore_records_written_so_far()
+    assert not await run.rule.has_commit_without_result()

@@ -11,7 +11,7 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.episode import Episode
-from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.schedule import schedule_runs
 from minikafka.check.input_records import build_input
 from minikafka.check.process.sqlite_sink import SQLITE
@@ -23,17 +23,17 @@ STORE_FAULTS = {"slow-result", "store-down", "store-cut"}
 
 def choice(
     *places: str, fault: tuple[str, ...] = (), env: tuple[str, ...] = (), **usage: Any
-) -> EpisodeChoice:
+) -> FaultEpisodeSelector:
     """Return the faults for a member of a group with results in these places."""
     options = CheckOptions(program=("worker",), fault=fault, env=env)
     known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
     baseline = Baseline(["orders"], list(places), usage=known)
-    return EpisodeChoice(
+    return FaultEpisodeSelector(
         options, build_input(options, [], {"orders": 1}), baseline, is_single=False
     )
 
 
-def names(faults: EpisodeChoice) -> set[str]:
+def names(faults: FaultEpisodeSelector) -> set[str]:
     """Return the names of the planned faults."""
     return {plan.fault for plan in faults.named}
 
@@ -172,10 +172,10 @@ def test_disk_is_lost_only_if_the_program_can_restore_it() -> None:
 
 def test_program_must_survive_bad_input_only_if_that_fault_is_requested() -> None:
     """Otherwise it gives a remark."""
-    assert choice("invoices").must_survive(Episode("kill"))
+    assert choice("invoices").do_findings_fail_check(Episode("kill"))
     for name in ("bad-record", "abort-input"):
-        assert not choice("invoices").must_survive(Episode(name))
-        assert choice("invoices", fault=(name,)).must_survive(Episode(name))
+        assert not choice("invoices").do_findings_fail_check(Episode(name))
+        assert choice("invoices", fault=(name,)).do_findings_fail_check(Episode(name))
 
 
 def test_slow_result_needs_a_topic_whose_partitions_the_check_chooses() -> None:

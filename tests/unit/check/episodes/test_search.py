@@ -7,7 +7,7 @@ from minikafka.check.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.episodes.episode_choice import EpisodeChoice
+from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import build_input
@@ -19,7 +19,7 @@ async def search_with(names, *, loses="", crashes=""):
     """Play one run's episodes; return the search, and its runs and announcements in order."""
     options = CheckOptions(program=("worker",))
     baseline = Baseline(["orders"], ["invoices"], usage=KafkaUsage(groups=["shop"], commits=9))
-    choice = EpisodeChoice(
+    choice = FaultEpisodeSelector(
         options, build_input(options, [], {"orders": 1}), baseline, is_single=False
     )
     log = []

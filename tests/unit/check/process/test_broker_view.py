@@ -8,7 +8,7 @@ from typing import Any
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.application_run import KafkaUsage, Position
-from minikafka.check.process.broker_view import DELIVERIES_MAX, BrokerView
+from minikafka.check.process.broker_view import DELIVERIES_MAX, ClientRequestObserver
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.records.batch_builder import build_batch
@@ -26,14 +26,16 @@ from minikafka.core.wire.versions import ApiKey
 LOST: Any = [SimpleNamespace(rule=FaultRule("Produce", drop=True, after=True))]
 
 
-def fresh() -> tuple[StepRecorder, BrokerView]:
+def fresh() -> tuple[StepRecorder, ClientRequestObserver]:
     """Return the steps of a program that reads `orders`; a second passes with each look."""
     seconds = count(1.0)
     steps = StepRecorder(lambda: next(seconds), ["orders"], usage=KafkaUsage(sees_calls=False))
-    return steps, BrokerView(steps)
+    return steps, ClientRequestObserver(steps)
 
 
-def answer(view: BrokerView, api: int, request: Any, response: Any, faults: Any) -> None:
+def answer(
+    view: ClientRequestObserver, api: int, request: Any, response: Any, faults: Any
+) -> None:
     """Show the view a request to broker 1, and its response."""
     header: Any = SimpleNamespace(api_key=api, client_id="worker")
     view.add_frame(1, header, memoryview(b""), request, None, response, faults)

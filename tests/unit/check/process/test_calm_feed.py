@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.check.process.calm_feed import is_commit_far_from_work
+from minikafka.check.process.calm_feed import is_commit_outside_processing_times
 
 
 @pytest.mark.parametrize(
@@ -15,4 +15,4 @@ def test_commit_far_in_time_from_any_processing_is_attributed_to_a_timer(
     commit_s: float, is_timer: bool
 ) -> None:
     """The record came at 1 s, and its result appeared between two readings at 3 s and 4 s."""
-    assert is_commit_far_from_work(commit_s, [(1.0, 1.0), (3.0, 4.0)]) == is_timer
+    assert is_commit_outside_processing_times(commit_s, [(1.0, 1.0), (3.0, 4.0)]) == is_timer

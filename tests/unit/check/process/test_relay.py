@@ -29,7 +29,7 @@ class Store:
     def gated(self, actions, read_results=None):
         """Apply actions to the program's writes."""
         gate = WriteGate(actions, StepRecorder(float, ()), read_results)
-        with self.relay.apply_gate(gate):
+        with self.relay.intercept_writes(gate):
             yield gate
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

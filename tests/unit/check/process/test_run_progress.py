@@ -7,7 +7,7 @@ from typing import Any
 
 from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.baseline import Baseline
-from minikafka.check.process.broker_view import BrokerView
+from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.run_progress import DONE_S, LONG_S, SETTLE_S, SHORT_S, RunProgress
 from minikafka.check.process.work_clock import WorkClock
 from minikafka.check.results import AppResult
@@ -17,11 +17,13 @@ PLACE = ("orders", 0)
 INPUTS = {"order-1": Position(*PLACE, 0), "order-2": Position(*PLACE, 1)}
 
 
-def progress(*done: str, late_s: float = 0) -> tuple[StepRecorder, BrokerView, RunProgress]:
+def progress(
+    *done: str, late_s: float = 0
+) -> tuple[StepRecorder, ClientRequestObserver, RunProgress]:
     """Return a run that has fetched two records, and has the invoices of some."""
     steps = StepRecorder(lambda: 0.0, ["orders"])
     steps.inputs |= INPUTS
-    view = BrokerView(steps)
+    view = ClientRequestObserver(steps)
     view.positions[PLACE] = 2
     found = [AppResult(Position("invoices", 0, n), None, name) for n, name in enumerate(done)]
     audit = AppResult(Position("audit", 0, 0), None, "order-1")
@@ -85,7 +87,7 @@ def test_first_run_waits_for_a_program_that_has_committed_nothing() -> None:
     """It may write its batch rarely. A program that has committed all has nothing left to write."""
     steps = StepRecorder(lambda: 0.0, ["orders"], usage=KafkaUsage(groups=["shop"]))
     steps.inputs |= INPUTS
-    view = BrokerView(steps)
+    view = ClientRequestObserver(steps)
     view.positions[PLACE], view.ever_located = 2, {PLACE}
     results: Any = SimpleNamespace(version=0, results=[], counted=[], step_s=0.0)
     run = RunProgress(steps, view, results, None, 120, WorkClock(steps.now))

@@ -26,7 +26,7 @@ def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None
         database.execute("CREATE TABLE jobs (id)")
         assert sink.files() == [path]
         database.execute("INSERT INTO jobs VALUES ('order-1')")
-        with sink.apply_gate(WriteGate(["hold"], StepRecorder(float, ()))):
+        with sink.intercept_writes(WriteGate(["hold"], StepRecorder(float, ()))):
             assert not sink.try_lock()
             database.commit()
             assert sink.try_lock()
@@ -54,7 +54,7 @@ def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path)
     with closing(connection) as database, ThreadPoolExecutor() as pool:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
-        with sink.apply_gate(WriteGate(["hold"], StepRecorder(float, ()))):
+        with sink.intercept_writes(WriteGate(["hold"], StepRecorder(float, ()))):
             assert not sink.allow_one_transaction()
             write = pool.submit(database.execute, "INSERT INTO jobs VALUES ('order-1')")
             assert any(sink.allow_one_transaction() for _ in range(1000))

@@ -6,7 +6,7 @@ from aiokafka.admin import NewTopic
 
 from minikafka.check.simulated.result_topics import (
     durability_settings,
-    fit_topic_to_brokers,
+    limit_replicas_to_broker_count,
     new_topic_durability_settings,
 )
 
@@ -39,7 +39,7 @@ def test_durability_settings_are_read_from_a_new_topic() -> None:
 def test_replicated_topic_is_scaled_down_to_a_single_broker() -> None:
     """Most simulated clusters have only one, which could never have two replicas in sync."""
     topic = NewTopic("a", -1, -1, {0: [1, 2, 3], 1: [2, 3, 1]}, {"min.insync.replicas": "2"})
-    fitted = fit_topic_to_brokers(topic, 1)
+    fitted = limit_replicas_to_broker_count(topic, 1)
     assert (fitted.num_partitions, fitted.replication_factor) == (2, 1)
     assert fitted.topic_configs == {}
-    assert fit_topic_to_brokers(topic, 4) is topic
+    assert limit_replicas_to_broker_count(topic, 4) is topic
