@@ -66,13 +66,11 @@ def derive_baseline(
         CheckImpossible: the runs have no results, or do not agree.
     """
     first = runs[0]
-    baseline = Baseline(
-        list(topics), _find_result_sinks(options, topics, first), usage=_merge_kafka_usage(runs)
-    )
+    candidates = _find_result_sinks(options, topics, first)
+    baseline = Baseline(list(topics), candidates, usage=_merge_kafka_usage(runs))
     baseline.dead_letter_topics = list(options.dead_letters)
     baseline.dead_letter_count = len(baseline.dead_letters(first.results))
     _check_input_accepted(options, baseline, first)
-    candidates = baseline.sinks
     named = dict.fromkeys(
         result.sink for result in baseline.select_results_to_compare(first.results)
     )
@@ -88,9 +86,8 @@ def derive_baseline(
     user_ignored = _fields_ignored_by_user(options, candidate_results)
     baseline.ignore_fields("ignored", user_ignored)
     baseline.startup = {fingerprint(result, user_ignored) for result in first.before}
-    if not baseline.select_results_to_compare(
-        first.results
-    ) or _may_stdout_hold_logs_instead_of_results(options, baseline, first):
+    compared = baseline.select_results_to_compare(first.results)
+    if not compared or _may_stdout_hold_logs_instead_of_results(options, baseline, first):
         raise CheckImpossible(_explain_no_results(options, baseline, first), first.output)
     for run in runs:
         check_no_results_from_earlier_run(baseline, run, first)

@@ -137,6 +137,32 @@ OutputFormat = Annotated[
         "offset and timestamp, and json prints the whole record with its headers.",
     ),
 ]
+AffectsResponse = Annotated[
+    bool,
+    typer.Option(
+        "--after",
+        help="Let the broker carry out the request first, and apply the fault only to its "
+        "response.",
+    ),
+]
+TimelineLines = Annotated[
+    int,
+    typer.Option(
+        metavar="LINES",
+        min=0,
+        help="If a correctness check fails, print this many of the last requests, "
+        "responses and faults.",
+    ),
+]
+MatrixSeeds = Annotated[
+    int,
+    typer.Option(
+        min=1,
+        help="Number of simulations, each with another random seed, for each combination "
+        "of settings and fault. A number above 1 is raised to 25 where a predicted "
+        "outcome, such as data loss, has not occurred.",
+    ),
+]
 InProcess = Annotated[
     bool,
     typer.Option(
@@ -421,14 +447,7 @@ def faults_add(
         int | None,
         typer.Option(min=1, metavar="MS", help="Throttle the client for MS milliseconds."),
     ] = None,
-    after: Annotated[
-        bool,
-        typer.Option(
-            "--after",
-            help="Let the broker carry out the request first, and apply the fault only to its "
-            "response.",
-        ),
-    ] = False,
+    after: AffectsResponse = False,
     topic: Annotated[
         str | None, typer.Option(help="Apply the fault only to requests for this topic.")
     ] = None,
@@ -608,15 +627,7 @@ def trial(
     mutate: Mutate = None,
     as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
     in_process: InProcess = False,
-    timeline: Annotated[
-        int,
-        typer.Option(
-            metavar="LINES",
-            min=0,
-            help="If a correctness check fails, print this many of the last requests, "
-            "responses and faults.",
-        ),
-    ] = 0,
+    timeline: TimelineLines = 0,
     shrink: Annotated[
         bool,
         typer.Option(
@@ -734,15 +745,7 @@ def matrix(
         list[str] | None,
         typer.Option(metavar="NAME", help="Inject only this fault. Can be repeated."),
     ] = None,
-    seeds: Annotated[
-        int,
-        typer.Option(
-            min=1,
-            help="Number of simulations, each with another random seed, for each combination "
-            "of settings and fault. A number above 1 is raised to 25 where a predicted "
-            "outcome, such as data loss, has not occurred.",
-        ),
-    ] = 5,
+    seeds: MatrixSeeds = 5,
     seed: Annotated[
         int | None,
         typer.Option(

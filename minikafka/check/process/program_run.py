@@ -82,9 +82,7 @@ class ProgramRun:
         )
         self.clock = self.supervisor.clock
         judged = records[: len(check_input.records)]
-        self.feed = ProgramFeed(
-            self.cluster, recorder, judged, spare_records=records[len(judged) :]
-        )
+        self.feed = ProgramFeed(self.cluster, recorder, judged, records[len(judged) :])
         if options.request is not None:
             self.feed = RequestFeed(context, recorder, judged)
         self._sqlite = SqliteSink(context.values["dir"])
