@@ -19,7 +19,7 @@ from minikafka.bench.matrix.results import results_from_json
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
-from minikafka.selftest.mutations.scores import SearchResult, score_document
+from minikafka.selftest.mutations.scores import SearchResult, render_scores_document
 from tools.coverage_page import coverage_document
 from tools.reference import cluster_reference, simulation_reference
 
@@ -95,7 +95,7 @@ def mutations_document() -> str:
     """Return the whole text of docs/maintainers/mutations.md."""
     results = json.loads((ROOT / "docs" / "maintainers" / "mutations.json").read_text("utf-8"))
     found = {name: SearchResult.from_dict(data) for name, data in results.items()}
-    return score_document(MUTATIONS, found)
+    return render_scores_document(MUTATIONS, found)
 
 
 def matrix_document() -> str:

@@ -47,8 +47,8 @@ from minikafka.selftest.workloads.group_workload import GroupWorkload
 from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
 from minikafka.selftest.workloads.upkeep_workload import (
     UpkeepWorkload,
+    check_retention_and_expiry_periodically,
     describe_unexpired_data,
-    watch_upkeep,
 )
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
@@ -126,14 +126,14 @@ def _unrecoverable_holes(model: ClusterModel, broker: int, log: PartitionLog) ->
         hole
         for hole in log.holes
         if not any(
-            _has_copy(other, entry)
+            _replica_has_batch(other, entry)
             for entry in chains[broker].between(hole.start, hole.end)
             for other in others
         )
     ]
 
 
-def _has_copy(chain: Chain, entry: Entry) -> bool:
+def _replica_has_batch(chain: Chain, entry: Entry) -> bool:
     log = chain.log
     offset = entry.base_offset
     return (
@@ -260,16 +260,16 @@ run_trial.prepare = _warm_up  # type: ignore[attr-defined]  # for workers
 
 def _select_client_faults(
     kinds: tuple[Callable[..., Any], ...],
-    all_aimed: tuple[Callable[..., Any], ...],
+    client_faults: tuple[Callable[..., Any], ...],
     *,
     has_clients: bool,
 ) -> tuple[Callable[..., Any], ...]:
     """Return those of `kinds` that aim at one type of client.
 
-    Return `all_aimed` instead if there are such clients and `kinds` has no fault for them.
+    Return `client_faults` instead if there are such clients and `kinds` has no fault for them.
     """
-    selected = tuple(kind for kind in kinds if kind in all_aimed)
-    return all_aimed if has_clients and not selected else selected
+    selected = tuple(kind for kind in kinds if kind in client_faults)
+    return client_faults if has_clients and not selected else selected
 
 
 def _import_clients() -> None:
@@ -314,7 +314,7 @@ class Trial:
             simulation, self._shape.topics, self._shape.transactions, end_s
         )
         transactions.start()
-        upkeep = await self._start_upkeep(end_s) if self._profile.upkeep else None
+        upkeep = await self._start_upkeep_workload(end_s) if self._profile.upkeep else None
         admin = AdminWorkload(simulation)
         if self._profile.admin:
             admin.start(end_s)
@@ -388,14 +388,16 @@ class Trial:
             await simulation.sleep(IDLE_S)
             await give_up_lost_records(simulation)
 
-    async def _start_upkeep(self, end_s: float) -> UpkeepWorkload:
+    async def _start_upkeep_workload(self, end_s: float) -> UpkeepWorkload:
         """Start the clients whose data expires, and the checks of retention and expiry."""
         upkeep = UpkeepWorkload(self._simulation, end_s)
         await upkeep.start()
-        self._watch = self._simulation.loop.create_task(watch_upkeep(self._simulation))
+        self._watch = self._simulation.loop.create_task(
+            check_retention_and_expiry_periodically(self._simulation)
+        )
         return upkeep
 
-    async def _wait_for_expiry(self, upkeep: UpkeepWorkload) -> None:
+    async def _wait_for_data_expiry(self, upkeep: UpkeepWorkload) -> None:
         """Wait until the brokers have removed all data that can expire (L11)."""
         simulation = self._simulation
         try:
@@ -430,13 +432,16 @@ class Trial:
             OFFSETS_TOPIC, partitions=count, config=config
         )
 
-    def _is_idempotent(self, number: int) -> bool:
+    def _is_producer_idempotent(self, producer_index: int) -> bool:
         """Return True if a producer is idempotent.
 
         Only the first producer is, and only with acks=all. With the profile `upkeep` no
         producer is idempotent, because brokers expire the state of producers.
         """
-        return not (number or self._profile.upkeep) and self._shape.acks[number] == "all"
+        return (
+            not (producer_index or self._profile.upkeep)
+            and self._shape.acks[producer_index] == "all"
+        )
 
     def _start_clients(self, end_s: float) -> ClientWorkload:
         """Start the producers and consumers."""
@@ -447,12 +452,12 @@ class Trial:
             workload.add_producer(
                 f"p{number}",
                 acks=acks,
-                idempotent=self._is_idempotent(number),
+                idempotent=self._is_producer_idempotent(number),
                 gap_s=profile.gap_s,
             )
         for number in range(profile.consumers):
             workload.add_consumer(f"c{number}")
-        workload.add_watcher("w0")
+        workload.add_end_offset_poller("w0")
         if self._shape.racks:
             workload.add_rack_reader(self._shape.racks[-1])
         return workload
@@ -477,7 +482,7 @@ class Trial:
         if not chaos_runs:
             await simulation.sleep(end_s - simulation.now)
 
-    def _are_all_running(self) -> bool:
+    def _are_all_brokers_running(self) -> bool:
         return all(broker.running for broker in self._simulation.brokers)
 
     async def _try_restore_voters(self) -> bool:
@@ -487,7 +492,7 @@ class Trial:
         has nothing to wait for.
         """
         simulation = self._simulation
-        await simulation.wait_until(self._are_all_running)
+        await simulation.wait_until(self._are_all_brokers_running)
         # A change of voters may still be in transit, although its fault has ended.
         await simulation.sleep(ASKED_S)
         if await restore_voters(simulation, CONVERGE_S):
@@ -502,7 +507,7 @@ class Trial:
     async def _check_liveness_with_one_broker_down(self) -> None:
         """Kill one broker, and check that the others converge and accept writes without it."""
         simulation = self._simulation
-        await simulation.wait_until(self._are_all_running)
+        await simulation.wait_until(self._are_all_brokers_running)
         # The first broker may be the only voter.
         gone = simulation.brokers[simulation.rng.randrange(1, len(simulation.brokers))]
         core = [broker.id for broker in simulation.brokers if broker is not gone]
@@ -555,7 +560,7 @@ class Trial:
         self._simulation.check(no_acked_lost, offsets_monotonic)
         self._check_history()
         if upkeep is not None:
-            await self._wait_for_expiry(upkeep)
+            await self._wait_for_data_expiry(upkeep)
 
     def _check_history(self) -> None:
         simulation = self._simulation
@@ -569,7 +574,7 @@ class Trial:
         idempotent = frozenset(
             f"p{number}"
             for number in range(len(self._shape.acks))
-            if self._is_idempotent(number)
+            if self._is_producer_idempotent(number)
         )
         rules = Rules(
             duplicates_allowed=True,

@@ -10,7 +10,7 @@ from typing import Any
 from minikafka.selftest.profiles import APPLIED, LEDGER
 from minikafka.selftest.trial import draw_trial
 from minikafka.selftest.trial_clients import run_clients
-from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind
+from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedFaultRun
 from minikafka.sim.reduction.shrinking import shrink_and_report
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
@@ -19,7 +19,7 @@ _BROKERS_MIN = 3
 
 
 def shrink_trial(
-    job: Job, failed: Report, *, seconds: float, write_to: str | None = None
+    job: Job, failed_report: Report, *, seconds: float, write_to: str | None = None
 ) -> str:
     """Return the text about the few faults that a failed trial needs.
 
@@ -28,11 +28,13 @@ def shrink_trial(
         seconds: real time for the search.
         write_to: file for the shrunk run as a test; None to write none.
     """
-    frame = trial_test(failed.seed, **job.options)
-    return shrink_and_report(job, failed, frame, EDITS, seconds=seconds, write_to=write_to)
+    frame = build_test_from_trial(failed_report.seed, **job.options)
+    return shrink_and_report(
+        job, failed_report, frame, EDITS, seconds=seconds, write_to=write_to
+    )
 
 
-def trial_test(
+def build_test_from_trial(
     seed: int, *, seconds: float, profile: str = "default", mutate: str | None = None
 ) -> WrittenTest:
     """Return the test with the cluster and the clients of a trial, without faults."""
@@ -85,7 +87,7 @@ def _with_arguments(
     )
 
 
-def _with_client_options(**changes: Any) -> Edit:
+def _edit_setting_client_options(**changes: Any) -> Edit:
     """Return the edit that changes arguments of `run_clients`."""
     return lambda test: _with_arguments(test, {}, changes)
 
@@ -103,7 +105,7 @@ def _with_one_group(test: WrittenTest) -> WrittenTest:
     return _with_arguments(test, {}, {"groups": test.clients.get("groups", [])[-1:]})
 
 
-def _with_consumers(count: int) -> Edit:
+def _edit_setting_consumer_count(count: int) -> Edit:
     def edit(test: WrittenTest) -> WrittenTest | None:
         has_more = test.clients.get("consumers", 0) > count
         return _with_arguments(test, {}, {"consumers": count}) if has_more else None
@@ -111,7 +113,7 @@ def _with_consumers(count: int) -> Edit:
     return edit
 
 
-def _with_acks(start: int, end: int) -> Edit:
+def _edit_slicing_producer_acks(start: int, end: int) -> Edit:
     return lambda test: _with_arguments(
         test, {}, {"acks": test.clients.get("acks", [])[start:end]}
     )
@@ -131,10 +133,11 @@ def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
     )
 
 
-def _involves_broker(kind: RecordedKind, broker: int) -> bool:
+def _involves_broker(kind: RecordedFaultRun, broker: int) -> bool:
     faults = (step.fault for step in kind.steps)
     return any(
-        not isinstance(fault, KindCall) and broker in fault.endpoints for fault in faults
+        not isinstance(fault, FaultFunctionCall) and broker in fault.endpoints
+        for fault in faults
     )
 
 
@@ -150,20 +153,20 @@ def _with_one_partition(test: WrittenTest) -> WrittenTest:
 
 EDITS: tuple[Edit, ...] = (
     _without_transactions,
-    _with_client_options(groups=[], compacted=False),
+    _edit_setting_client_options(groups=[], compacted=False),
     _with_one_group,
-    _with_client_options(compacted=False),
-    _with_client_options(core=False),
+    _edit_setting_client_options(compacted=False),
+    _edit_setting_client_options(core=False),
     lambda test: _with_arguments(test, {"racks": None}, {"rack": None}),
-    _with_consumers(0),
-    _with_consumers(1),
-    _with_acks(0, 0),
-    _with_acks(0, 1),
-    _with_acks(1, 2),
+    _edit_setting_consumer_count(0),
+    _edit_setting_consumer_count(1),
+    _edit_slicing_producer_acks(0, 0),
+    _edit_slicing_producer_acks(0, 1),
+    _edit_slicing_producer_acks(1, 2),
     _without_last_broker,
     _with_one_topic,
     _with_one_partition,
     lambda test: _with_arguments(test, {"replication_factor": None}, {}),
-    _with_client_options(changes_voters=False),
+    _edit_setting_client_options(changes_voters=False),
 )
 """Edits in the order in which they are tried."""

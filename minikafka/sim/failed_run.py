@@ -17,7 +17,7 @@ from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
 from minikafka.sim.stories.standstill import NONE_WORKS, WORKS
-from minikafka.sim.stories.story import lost_record, story
+from minikafka.sim.stories.story import find_ack_of_lost_record, story
 from minikafka.sim.stories.verdict_sentences import verdict_sentence
 
 _STANDSTILLS = ("L1", "L2", "L3", "L4", "L5", "L6", "L7", "L8", "L10")
@@ -79,20 +79,26 @@ class FailedRun:
         if error.name not in _STANDSTILLS:
             return self._build_story(error.subject, ending)
         return self._build_story(
-            error.subject, [*self._standstill_reasons(), *ending], stands_still=True
+            error.subject, [*self._reasons_for_no_progress(), *ending], stands_still=True
         )
 
     def _story_of_scenario(self, error: BaseException) -> list[str]:
         """Return the story of a lost record, or of the cluster if no record was lost."""
         steps = () if self.recorder is None else self.recorder.steps
-        lost = None if isinstance(error, (SimError, TimeoutError)) else lost_record(steps)
+        lost = (
+            None
+            if isinstance(error, (SimError, TimeoutError))
+            else find_ack_of_lost_record(steps)
+        )
         if lost is not None:
             text = f"{lost.partition}@{lost.start} was acknowledged (acks={lost.text}), and is gone"
             return self._build_story(Subject(lost.partition, lost.start), [text])
         is_explained = any(line in str(error) for line in self._standstill)
-        return self._build_story(Subject(), [] if is_explained else self._standstill_reasons())
+        return self._build_story(
+            Subject(), [] if is_explained else self._reasons_for_no_progress()
+        )
 
-    def _standstill_reasons(self) -> list[str]:
+    def _reasons_for_no_progress(self) -> list[str]:
         """Return why the cluster is stuck, except for broker faults that the story shows."""
         in_story = [f"broker {broker} " for broker in self._down if self.recorder is not None]
         reasons = [

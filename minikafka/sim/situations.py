@@ -31,7 +31,7 @@ def sometimes(condition: object, situation: str) -> None:
         loop.situations[situation] = loop.situations.get(situation, False) or bool(condition)
 
 
-def named_situations(scenario: Callable[..., Any]) -> list[str]:
+def situations_declared_in(scenario: Callable[..., Any]) -> list[str]:
     """Return the situations that a scenario names in calls of `sometimes`.
 
     This reads the source, because a call that no run reaches leaves no other trace.

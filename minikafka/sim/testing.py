@@ -22,7 +22,7 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
-from minikafka.sim.situations import named_situations, unreached_situations
+from minikafka.sim.situations import situations_declared_in, unreached_situations
 from minikafka.system import command_line
 
 
@@ -114,7 +114,7 @@ class SimTest:
             message = self._failure_message(failed, again, test_id)
             raise SimTestFailed(message + self._shrink_failure(job, failed, shrink_s, write_to))
         if seed is None and (
-            missing := unreached_situations(named_situations(self.scenario), runs)
+            missing := unreached_situations(situations_declared_in(self.scenario), runs)
         ):
             raise SimTestFailed(
                 f"none of {len(runs)} runs reached: {', '.join(missing)}. "
@@ -136,30 +136,32 @@ class SimTest:
             raise result.error
 
     def _shrink_failure(
-        self, job: Job, failed: Report, seconds: float | None, write_to: str | None
+        self, job: Job, failed_report: Report, seconds: float | None, write_to: str | None
     ) -> str:
         """Return text with the faults that a failure needs, or the option to find them."""
-        if not failed.faults or not self.options["random_faults"]:
+        if not failed_report.faults or not self.options["random_faults"]:
             return ""
         if seconds is None:
             return "\n\nFor only the faults that it needs, add --sim-shrink."
         from minikafka.sim.reduction.shrinking import shrink_scenario
 
         summary = shrink_scenario(
-            job, failed, self.scenario, self.options, seconds=seconds, write_to=write_to
+            job, failed_report, self.scenario, self.options, seconds=seconds, write_to=write_to
         )
         return f"\n\n{summary}"
 
-    def _failure_message(self, report: Report, again: Replay, test_id: str | None) -> str:
+    def _failure_message(
+        self, report: Report, replay_result: Replay, test_id: str | None
+    ) -> str:
         where = test_id or f"{self._source_file()}::{self.scenario.__qualname__}"
         lines = [
             f"seed {report.seed}: {printable(report.verdict)}",
             f"replay with: pytest {command_line([where])} --sim-seed={report.seed}",
             f"versions: {report.versions_line() or f'python {sys.version.split()[0]}'}",
-            again.line(),
+            replay_result.line(),
         ]
         hint = "For the last requests and faults, add --sim-timeline=80."
-        parts = ["\n".join(lines), again.report.text, again.timeline or hint]
+        parts = ["\n".join(lines), replay_result.report.text, replay_result.timeline or hint]
         return "\n\n".join(filter(None, parts)).rstrip()
 
     def _source_file(self) -> str:
@@ -227,13 +229,13 @@ def test(
 def _make_test_function(scenario: Scenario, simulation: SimTest) -> Callable[[], None]:
     """Return a test function with the name of the scenario."""
 
-    def run_all() -> None:
+    def run_all_seeds() -> None:
         simulation.check()
 
     for name in ("__name__", "__qualname__", "__module__", "__doc__"):
-        setattr(run_all, name, getattr(scenario, name))
-    run_all.simulation = simulation  # type: ignore[attr-defined]
-    return run_all
+        setattr(run_all_seeds, name, getattr(scenario, name))
+    run_all_seeds.simulation = simulation  # type: ignore[attr-defined]
+    return run_all_seeds
 
 
 def _parse_seeds(seeds: object) -> Sequence[int]:

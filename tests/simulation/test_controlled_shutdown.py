@@ -14,7 +14,7 @@ from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import BrokerRegistered
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.metadata_history import Recorded
+from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -82,7 +82,7 @@ def at_registration(s: Simulation) -> list[PartitionImage]:
     """Return the partition's states at each registration from now on."""
     seen: list[PartitionImage] = []
 
-    def note(recorded: Recorded) -> None:
+    def note(recorded: MetadataRecordEvent) -> None:
         if isinstance(recorded.record, BrokerRegistered):
             seen.append(recorded.after.topics["t"].partitions[0])
 

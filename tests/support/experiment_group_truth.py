@@ -142,7 +142,9 @@ class GroupTruth:
             resets = [reset for reset in self.resets[place] if reset[1] > offset]
             commit = self.truth.commits.get((plan.group, *place))
             commit = -1 if commit is None else commit
-            has_offset = starts[place] <= commit <= self.truth.models[place].true_watermark
+            has_offset = (
+                starts[place] <= commit <= self.truth.models[place].surviving_committed_end
+            )
             facts = {
                 "retention": any(offset < start for _, _, start in resets)
                 or commit <= offset < starts[place],

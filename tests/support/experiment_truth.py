@@ -267,7 +267,7 @@ class Truth:
         stored, ahead = {record for record in self.stored if record[0] == plan.topic}, set()
         for place, offset, record in self.log:
             position = self.commits.get((plan.group, *place))
-            end = self.models[place].true_watermark
+            end = self.models[place].surviving_committed_end
             if position is None or not starts[place] <= position <= end:
                 position = end if resets_offset_to_latest(plan) else starts[place]
             if offset >= position:

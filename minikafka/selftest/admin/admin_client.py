@@ -104,17 +104,19 @@ class Admin:
         """Register a confirmed change, which is read back at the end of the trial (A1)."""
         self._changes.append(ConfirmedChange(f"{self.name}: {text}", read_back, expected, self))
 
-    def check_timeout_elapsed(self, what: str, since_s: float, timeout_ms: int) -> None:
+    def check_timeout_elapsed(self, description: str, since_s: float, timeout_ms: int) -> None:
         """Fail the run if a broker timed out too early (A2)."""
         waited_ms = (self.simulation.now - since_s) * 1000
         if waited_ms < timeout_ms - 1:  # brokers count whole milliseconds
-            text = f"{self.name}: {what} after {waited_ms:.0f} of {timeout_ms} ms"
+            text = f"{self.name}: {description} after {waited_ms:.0f} of {timeout_ms} ms"
             self.simulation.violated("A2", text)
 
-    def check_equal(self, what: str, actual: object, expected: object) -> None:
+    def check_equal(self, description: str, actual: object, expected: object) -> None:
         """Fail the run if a value in a response is not the expected one (A3)."""
         if actual != expected and not self.simulation.invariants.model.may_have_lost:
-            self.simulation.violated("A3", f"{self.name}: {what} is {actual}, not {expected}")
+            self.simulation.violated(
+                "A3", f"{self.name}: {description} is {actual}, not {expected}"
+            )
 
     # --- metadata ----------------------------------------------------------------------------
 
@@ -151,10 +153,12 @@ class Admin:
         await client.create_topic(self.name + suffix, partitions, 3, configs)
         return TopicPartition(self.name + suffix, 0)
 
-    async def configure(self, kind: int, name: str, config: Mapping[str, object]) -> None:
-        """Set configs of a resource; `kind` is Kafka's number of its type."""
+    async def configure(
+        self, resource_type: int, name: str, config: Mapping[str, object]
+    ) -> None:
+        """Set configs of a resource; `resource_type` is Kafka's number of its type."""
         configs = [{"name": key, "value": str(value)} for key, value in config.items()]
-        resource = {"resource_type": kind, "resource_name": name, "configs": configs}
+        resource = {"resource_type": resource_type, "resource_name": name, "configs": configs}
         await self.request(ApiKey.INCREMENTAL_ALTER_CONFIGS, {"resources": [resource]})
 
     # --- requests ----------------------------------------------------------------------------
@@ -242,25 +246,29 @@ class Admin:
                 if not fault.fired:
                     raise
 
-    async def resolve_broker(self, to: Target) -> int:
+    async def resolve_broker(self, destination: Target) -> int:
         """Return the id of the broker that gets a request."""
-        if to is None:
+        if destination is None:
             brokers = [broker.id for broker in self.simulation.brokers if broker.running]
             return self.draws.choice(brokers or [1])
-        if isinstance(to, Coordinator):
-            if to not in self._coordinators:
-                shape = {"key_type": to.key_type, "key": to.key, "coordinator_keys": [to.key]}
+        if isinstance(destination, Coordinator):
+            if destination not in self._coordinators:
+                shape = {
+                    "key_type": destination.key_type,
+                    "key": destination.key,
+                    "coordinator_keys": [destination.key],
+                }
                 response = await self.request(ApiKey.FIND_COORDINATOR, shape, None, 1)
-                self._coordinators[to] = getattr(response, "coordinators", [response])[
+                self._coordinators[destination] = getattr(response, "coordinators", [response])[
                     0
                 ].node_id
-            return self._coordinators[to]
-        if isinstance(to, TopicPartition):
-            state = self.image.partition(to)
+            return self._coordinators[destination]
+        if isinstance(destination, TopicPartition):
+            state = self.image.partition(destination)
             if state is None or state.leader < 0:
                 raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
             return state.leader
-        return to
+        return destination
 
     async def connection(self, broker: int) -> ClientConnection:
         """Return the connection to a broker; with a login, to its second listener."""
@@ -299,7 +307,7 @@ def error_codes(entity: Any) -> Iterator[ErrorCode]:
             yield ErrorCode(int(value))
 
 
-def batch_of_keys(admin: Admin, keys: Sequence[bytes], value: bytes, **more: Any) -> Batch:
+def build_keyed_batch(admin: Admin, keys: Sequence[bytes], value: bytes, **more: Any) -> Batch:
     """Return a batch of records that are a millisecond apart; `more` is for `build_batch`."""
     now_ms = admin.simulation.loop.wall_ms()
     records = [DecodedRecord(at, now_ms + at, key, value) for at, key in enumerate(keys)]

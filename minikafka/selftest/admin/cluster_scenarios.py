@@ -15,8 +15,8 @@ from minikafka.selftest.admin.admin_client import (
     TIMEOUT_MS,
     Admin,
     Coordinator,
-    batch_of_keys,
     build_fetch_request,
+    build_keyed_batch,
     build_produce_request,
     produce,
 )
@@ -114,7 +114,7 @@ async def quotas(admin: Admin) -> None:
     admin.expect_at_end("the quotas", describe_quotas, limits)
     await admin.wait_for_metadata_propagation()
     for _ in range(2):
-        await produce(admin, partition, batch_of_keys(admin, [b"k"], b"v" * 380))
+        await produce(admin, partition, build_keyed_batch(admin, [b"k"], b"v" * 380))
     for _ in range(2):
         await admin.request(
             ApiKey.FETCH,
@@ -239,7 +239,7 @@ def _requests_needing_topic_acl(
     numbers = {"topics": [{"name": name, "partition_indexes": [0]}]}
     resources = {"resources": [{"resource_type": TOPIC_RESOURCE, "resource_name": name}]}
     timeout = {"timeout": TIMEOUT_MS}
-    data = bytes(batch_of_keys(admin, [b"k"], b"v").view)
+    data = bytes(build_keyed_batch(admin, [b"k"], b"v").view)
     committed = {"name": name, "topic_id": topic_id, "partitions": [{"partition_index": 0}]}
     fetched = {"name": name, "topic_id": topic_id, "partition_indexes": [0]}
     joining = {"group_id": group, "member_id": "m", "subscribed_topic_names": [name]}

@@ -13,7 +13,7 @@ from minikafka.selftest.admin.admin_client import (
     TIMEOUT_MS,
     Admin,
     Coordinator,
-    batch_of_keys,
+    build_keyed_batch,
     build_produce_request,
 )
 from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
@@ -135,7 +135,7 @@ async def forbidden_writes(admin: Admin) -> None:
     """Write where no client may, write too much, and delete records of a compacted topic."""
     config = {"cleanup.policy": "compact", "internal.segment.bytes": 200}
     partition = await admin.create_topic(config=config)
-    large = bytes(batch_of_keys(admin, [b"k"], b"v" * 300).view)
+    large = bytes(build_keyed_batch(admin, [b"k"], b"v" * 300).view)
     request = build_produce_request(admin, partition, large)
     await admin.expect_error(
         ErrorCode.RECORD_LIST_TOO_LARGE, ApiKey.PRODUCE, request, partition, 3

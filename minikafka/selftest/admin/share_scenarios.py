@@ -9,7 +9,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import GROUP_RESOURCE
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin, batch_of_keys, produce
+from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin, build_keyed_batch, produce
 from minikafka.selftest.admin.group_scenarios import HeartbeatMember, delete_group
 from minikafka.selftest.admin.transaction_scenarios import ScenarioProducer
 
@@ -90,7 +90,7 @@ async def dead_letters(admin: Admin) -> None:
 async def share_offsets(admin: Admin) -> None:
     """Let members with different topics leave, then set one start offset, and delete another."""
     kept, gone = [await admin.create_topic(suffix, 2) for suffix in ("-kept", "-gone")]
-    await produce(admin, kept, batch_of_keys(admin, _KEYS, b"v"))
+    await produce(admin, kept, build_keyed_batch(admin, _KEYS, b"v"))
     first = await _join_share_group(admin, "first", kept.topic, gone.topic)
     second = await _join_share_group(admin, "second", kept.topic)
     await admin.request(ApiKey.SHARE_GROUP_DESCRIBE, {"group_ids": [admin.name]}, admin.group)
@@ -110,7 +110,7 @@ async def share_offsets(admin: Admin) -> None:
         names = {"topics": [{"name": gone.topic}], "topic_names": [gone.topic]}
         await admin.request(ApiKey.DELETE_TOPICS, names | {"timeout": TIMEOUT_MS})
 
-    async def start_offsets() -> dict[TopicPartition, int]:
+    async def describe_start_offsets() -> dict[TopicPartition, int]:
         topics = admin.draws.choice((None, [{"topic_name": kept.topic, "partitions": [0]}]))
         shape = {"groups": [group | {"topics": topics}]}
         response = await admin.request(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, shape, admin.group)
@@ -121,7 +121,7 @@ async def share_offsets(admin: Admin) -> None:
             if not partition.partition_index
         }
 
-    admin.expect_at_end("the start offsets", start_offsets, {kept: 2})
+    admin.expect_at_end("the start offsets", describe_start_offsets, {kept: 2})
 
 
 async def deleted_under_a_member(admin: Admin) -> None:
@@ -130,36 +130,51 @@ async def deleted_under_a_member(admin: Admin) -> None:
     await admin.configure(GROUP_RESOURCE, admin.name, {"share.auto.offset.reset": "earliest"})
     await admin.wait_for_metadata_propagation()
     for _ in range(2):
-        await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v"))
+        await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v"))
     member = await _join_share_group(admin, "member", partition.topic)
     leader = await admin.resolve_broker(partition)
     topic_id = admin.topic_id(partition.topic)
 
-    def share_request(
-        epoch: int, kind: int = 0, first: int = 0, last: int = 0
+    def build_share_request(
+        epoch: int, acknowledge_type: int = 0, first: int = 0, last: int = 0
     ) -> dict[str, Any]:
-        batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [kind]}
-        part = {"partition_index": 0, "acknowledgement_batches": [batch] if kind else []}
+        batch = {
+            "first_offset": first,
+            "last_offset": last,
+            "acknowledge_types": [acknowledge_type],
+        }
+        part = {
+            "partition_index": 0,
+            "acknowledgement_batches": [batch] if acknowledge_type else [],
+        }
         topics = [{"topic_id": topic_id, "partitions": [part]}]
         return member.identity | {
             "share_session_epoch": epoch,
             "topics": topics,
-            "is_renew_ack": kind == _RENEW,
+            "is_renew_ack": acknowledge_type == _RENEW,
         }
 
     limits = {"max_bytes": 10**6, "max_records": 100, "batch_size": 100, "max_wait": 1_000}
-    await admin.request(ApiKey.SHARE_FETCH, share_request(0) | limits, leader, 2)
+    await admin.request(ApiKey.SHARE_FETCH, build_share_request(0) | limits, leader, 2)
     nothing = dict.fromkeys(limits, 0)
-    await admin.request(ApiKey.SHARE_FETCH, share_request(1, _RENEW, 0, 5) | nothing, leader, 2)
-    await admin.request(ApiKey.SHARE_ACKNOWLEDGE, share_request(2, _RELEASE, 0, 2), leader, 2)
+    await admin.request(
+        ApiKey.SHARE_FETCH, build_share_request(1, _RENEW, 0, 5) | nothing, leader, 2
+    )
+    await admin.request(
+        ApiKey.SHARE_ACKNOWLEDGE, build_share_request(2, _RELEASE, 0, 2), leader, 2
+    )
     deleted = {"name": partition.topic, "partitions": [{"partition_index": 0, "offset": 2}]}
     await admin.request(
         ApiKey.DELETE_RECORDS, {"topics": [deleted], "timeout": TIMEOUT_MS}, partition
     )
-    await admin.request(ApiKey.SHARE_FETCH, share_request(3) | limits, leader, 2)
+    await admin.request(ApiKey.SHARE_FETCH, build_share_request(3) | limits, leader, 2)
     wrong = (ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_RECORD_STATE)
     await admin.request(
-        ApiKey.SHARE_ACKNOWLEDGE, share_request(4, _ACCEPT, 50, 60), leader, 2, allowed=wrong
+        ApiKey.SHARE_ACKNOWLEDGE,
+        build_share_request(4, _ACCEPT, 50, 60),
+        leader,
+        2,
+        allowed=wrong,
     )
     await member.heartbeat(member_epoch=-1)
 

@@ -16,8 +16,8 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.admin.admin_client import (
     TIMEOUT_MS,
     Admin,
-    batch_of_keys,
     build_fetch_request,
+    build_keyed_batch,
     build_produce_request,
     error_codes,
     list_offset,
@@ -63,7 +63,7 @@ async def grown_topic(admin: Admin) -> None:
     admin.expect_at_end(
         "its configs", describe_configs, {"flush.messages": "1", "retention.bytes": "-1"}
     )
-    await produce(admin, TopicPartition(name, 1), batch_of_keys(admin, _KEYS, b"v"))
+    await produce(admin, TopicPartition(name, 1), build_keyed_batch(admin, _KEYS, b"v"))
 
 
 async def deleted_topic(admin: Admin) -> None:
@@ -72,7 +72,7 @@ async def deleted_topic(admin: Admin) -> None:
     partition = TopicPartition(admin.name, 0)
     shape = {"topics": [{"name": name}], "allow_auto_topic_creation": True}
     await admin.request(ApiKey.METADATA, shape)
-    await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v"))
+    await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v"))
     topic_id = admin.topic_id(name)
     old = build_fetch_request(admin, partition, 0)
     by_id = {"topics": [{"name": None, "topic_id": topic_id}], "timeout": TIMEOUT_MS}
@@ -98,9 +98,9 @@ async def deleted_records(admin: Admin) -> None:
     """Move the log start offset into a batch."""
     partition = await admin.create_topic(config=_SMALL)
     for _ in range(4):
-        start = await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v" * 40)) + 1
+        start = await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v" * 40)) + 1
 
-    def delete_records_request(offset: int) -> dict[str, object]:
+    def build_delete_records_request(offset: int) -> dict[str, object]:
         topic = {
             "name": partition.topic,
             "partitions": [{"partition_index": 0, "offset": offset}],
@@ -108,7 +108,7 @@ async def deleted_records(admin: Admin) -> None:
         return {"topics": [topic], "timeout": TIMEOUT_MS}
 
     before = admin.image.partition(partition)
-    await admin.request(ApiKey.DELETE_RECORDS, delete_records_request(start), partition)
+    await admin.request(ApiKey.DELETE_RECORDS, build_delete_records_request(start), partition)
     # As in Kafka, the leader does not wait for a replica that is fenced.
     if before == admin.image.partition(partition) and before and len(before.isr) == 3:
         admin.expect_at_end(
@@ -116,7 +116,7 @@ async def deleted_records(admin: Admin) -> None:
         )
     out_of_range = ErrorCode.OFFSET_OUT_OF_RANGE
     await admin.expect_error(
-        out_of_range, ApiKey.DELETE_RECORDS, delete_records_request(10**6), partition
+        out_of_range, ApiKey.DELETE_RECORDS, build_delete_records_request(10**6), partition
     )
 
 
@@ -130,7 +130,7 @@ async def formats(admin: Admin) -> None:
     partition = await admin.create_topic(config=config)
     written: dict[int, bytes] = {}
     for codec in Codec:
-        batch = batch_of_keys(admin, _KEYS, codec.name.encode(), codec=codec)
+        batch = build_keyed_batch(admin, _KEYS, codec.name.encode(), codec=codec)
         written[await produce(admin, partition, batch)] = codec.name.encode()
 
     async def read_values() -> dict[int, bytes | None]:
@@ -151,7 +151,7 @@ async def formats(admin: Admin) -> None:
 async def waiting_fetch(admin: Admin) -> None:
     """Fetch in a session, with a minimum that the records do not reach."""
     partition = await admin.create_topic()
-    await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v"))
+    await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v"))
     leader = await admin.resolve_broker(partition)
     request = build_fetch_request(
         admin, partition, 0, max_wait_ms=1_000, min_bytes=10**5, session_epoch=0
@@ -177,7 +177,7 @@ async def waiting_fetch(admin: Admin) -> None:
 async def fault_rules(admin: Admin) -> None:
     """Write under fault rules, which state whether a request takes effect."""
     partition = await admin.create_topic(partitions=2)
-    await produce(admin, partition, batch_of_keys(admin, [b"first"], b"v"))
+    await produce(admin, partition, build_keyed_batch(admin, [b"first"], b"v"))
     faults = admin.simulation.cluster.faults
     rule = partial(FaultRule, client_id=admin.name)
     error = "NOT_ENOUGH_REPLICAS"
@@ -194,7 +194,7 @@ async def fault_rules(admin: Admin) -> None:
     confirmed = set()
     for key, fault_rule in rules.items():
         request = build_produce_request(
-            admin, partition, bytes(batch_of_keys(admin, [key], b"v").view)
+            admin, partition, bytes(build_keyed_batch(admin, [key], b"v").view)
         )
         connection = await admin.connection(await admin.resolve_broker(partition))
         with faults.add(fault_rule) as fault:
@@ -235,7 +235,7 @@ async def throttled_move(admin: Admin) -> None:
     partition = await admin.create_topic()
     rates = {f"{side}.replication.throttled.rate": 500 for side in ("leader", "follower")}
     for _ in range(3):
-        await produce(admin, partition, batch_of_keys(admin, _KEYS, b"v" * 200))
+        await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v" * 200))
     await admin.configure(BROKER_RESOURCE, "", rates)
     await admin.configure(TOPIC_RESOURCE, partition.topic, throttled)
     topics = [{"name": partition.topic, "partition_indexes": [0]}]

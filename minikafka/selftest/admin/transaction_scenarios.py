@@ -11,7 +11,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.admin.admin_client import (
     Admin,
     Coordinator,
-    batch_of_keys,
+    build_keyed_batch,
     build_produce_request,
     read_all,
 )
@@ -63,7 +63,7 @@ class ScenarioProducer:
         producer_fields = {
             name: self.identity[name] for name in ("producer_id", "producer_epoch")
         }
-        batch = batch_of_keys(
+        batch = build_keyed_batch(
             admin,
             keys,
             value,

@@ -28,7 +28,6 @@ __all__ = [
     "DISK_KINDS",
     "changed_index",
     "changed_log",
-    "checked_position",
     "copied_log",
     "damage_after_all_stop",
     "deleted_files",
@@ -36,6 +35,7 @@ __all__ = [
     "killed_repair",
     "missing_segment",
     "old_backup",
+    "random_checksummed_position",
     "short_log",
     "swapped_logs",
 ]
@@ -118,7 +118,7 @@ async def killed_repair(simulation: Simulation, draws: Random) -> None:
     name = _random_log_file(last, draws) or ""
 
     def flip_bit(_: Simulation, broker: BrokerHost, draws: Random) -> None:
-        if (position := checked_position(broker.disk, name, draws)) is not None:
+        if (position := random_checksummed_position(broker.disk, name, draws)) is not None:
             broker.disk.rot(name, position, draws.randrange(8))
             simulation.invariants.model.on_disk_damaged(broker.id)
 
@@ -272,7 +272,7 @@ def is_topic_log(name: str) -> bool:
     return name.endswith(".log") and not name.startswith("__") and is_own_file(name)
 
 
-def checked_position(disk: SimDisk, name: str, draws: Random) -> int | None:
+def random_checksummed_position(disk: SimDisk, name: str, draws: Random) -> int | None:
     """Return the position of a random byte that a batch's checksum covers, or None.
 
     After a crash, a broker cannot always detect a wrong leader epoch, which no checksum covers.

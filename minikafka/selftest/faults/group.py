@@ -31,13 +31,13 @@ __all__ = [
     "coordinator_cut",
     "coordinator_kill",
     "coordinator_pause",
-    "cut_until_deposed",
-    "drawn_host",
-    "drawn_leader",
+    "isolate_until_leadership_lost",
     "member_hosts",
     "member_kill",
     "member_pause",
     "mute_leader",
+    "pick_running_host",
+    "pick_stoppable_leader",
 ]
 
 
@@ -49,7 +49,7 @@ MEMBER_HOST = "member-"
 """The prefix of the names of members' hosts."""
 
 
-def drawn_host(simulation: Simulation, draws: Random, prefix: str) -> Host | None:
+def pick_running_host(simulation: Simulation, draws: Random, prefix: str) -> Host | None:
     """Return a random running host whose name has this prefix, or None."""
     hosts = [host for host in _running_hosts(simulation, prefix) if not host.paused]
     return draws.choice(hosts) if hosts else None
@@ -67,15 +67,17 @@ def member_hosts(simulation: Simulation, group: str) -> list[Host]:
     ]
 
 
-def drawn_leader(simulation: Simulation, draws: Random, name: str) -> BrokerHost | None:
+def pick_stoppable_leader(
+    simulation: Simulation, draws: Random, topic_name: str
+) -> BrokerHost | None:
     """Return a random leader of a topic's partitions that may be stopped, or None."""
-    leaders = [partition.leader for partition in partitions(simulation, name)]
+    leaders = [partition.leader for partition in partitions(simulation, topic_name)]
     return pick_broker_to_take_down(simulation, draws, leaders)
 
 
 async def member_kill(simulation: Simulation, draws: Random) -> None:
     """Kill a member's process and restart it, before or after its session timeout."""
-    host = drawn_host(simulation, draws, MEMBER_HOST)
+    host = pick_running_host(simulation, draws, MEMBER_HOST)
     if host is None:
         return
     simulation.faults += 1
@@ -86,7 +88,7 @@ async def member_kill(simulation: Simulation, draws: Random) -> None:
 
 async def member_pause(simulation: Simulation, draws: Random) -> None:
     """Pause a member, for less or more than its session timeout."""
-    host = drawn_host(simulation, draws, MEMBER_HOST)
+    host = pick_running_host(simulation, draws, MEMBER_HOST)
     if host is not None:
         simulation.faults += 1
         host.pause(draws.uniform(2, 14))
@@ -94,12 +96,14 @@ async def member_pause(simulation: Simulation, draws: Random) -> None:
 
 async def coordinator_kill(simulation: Simulation, draws: Random) -> None:
     """Kill a group coordinator's broker and restart it within 5 seconds."""
-    await crash_for_a_while(simulation, draws, drawn_leader(simulation, draws, OFFSETS_TOPIC))
+    await crash_for_a_while(
+        simulation, draws, pick_stoppable_leader(simulation, draws, OFFSETS_TOPIC)
+    )
 
 
 async def coordinator_pause(simulation: Simulation, draws: Random) -> None:
     """Pause a group coordinator's broker."""
-    broker = drawn_leader(simulation, draws, OFFSETS_TOPIC)
+    broker = pick_stoppable_leader(simulation, draws, OFFSETS_TOPIC)
     if broker is not None:
         simulation.faults += 1
         broker.pause(draws.uniform(0.5, 8))
@@ -107,11 +111,11 @@ async def coordinator_pause(simulation: Simulation, draws: Random) -> None:
 
 async def coordinator_cut(simulation: Simulation, draws: Random) -> None:
     """Cut a group coordinator off from the other brokers until it is deposed or time is up."""
-    broker = drawn_leader(simulation, draws, OFFSETS_TOPIC)
-    await cut_until_deposed(simulation, draws, broker, OFFSETS_TOPIC)
+    broker = pick_stoppable_leader(simulation, draws, OFFSETS_TOPIC)
+    await isolate_until_leadership_lost(simulation, draws, broker, OFFSETS_TOPIC)
 
 
-async def cut_until_deposed(
+async def isolate_until_leadership_lost(
     simulation: Simulation, draws: Random, broker: BrokerHost | None, topic: str
 ) -> None:
     """Isolate a broker from the others until it leads no partition of a topic or time is up."""

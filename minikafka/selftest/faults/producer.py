@@ -42,7 +42,7 @@ class _Sent:
     offset: int | None = None
 
 
-class _Pipeline:
+class _PipelinedProducer:
     """An idempotent producer with several batches in flight to one partition."""
 
     def __init__(
@@ -94,7 +94,7 @@ class _Pipeline:
         """Send batches concurrently and in order. Drop some requests and some responses."""
         loop = asyncio.get_running_loop()
         on_the_way = [
-            (sent, loop.create_task(self._send(sent)))
+            (sent, loop.create_task(self._send_batch(sent)))
             for sent in batches
             if self._draws.random() >= _LOST / 2
         ]
@@ -106,7 +106,7 @@ class _Pipeline:
             if self._draws.random() >= _LOST:
                 sent.offset = offset
 
-    async def _send(self, sent: _Sent) -> int:
+    async def _send_batch(self, sent: _Sent) -> int:
         async with asyncio.timeout(_ANSWER_S):
             result = await self._client.produce(
                 PIPELINED,
@@ -129,7 +129,9 @@ async def pipelined_producer(simulation: Simulation, draws: Random) -> None:
         if image is not None and PIPELINED not in image.topics:
             await cluster.create_topic(PIPELINED, config=BRIEF)
         client = cluster.client()
-        pipeline = _Pipeline(simulation, client, await client.init_producer_id(), draws)
+        pipeline = _PipelinedProducer(
+            simulation, client, await client.init_producer_id(), draws
+        )
         for _ in range(draws.randint(3, 8)):
             await pipeline.send_round()
     except (KafkaError, TimeoutError):

@@ -17,7 +17,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.faults.replication import controller_of, is_fenced, leads
+from minikafka.selftest.faults.replication import find_controller_host, is_fenced, leads
 from minikafka.selftest.faults.steps import all_running, wait_at_most
 
 if TYPE_CHECKING:
@@ -279,11 +279,11 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
         simulation.loop.call_soon(ask, captured[0].request, context=sender.host.context())
 
 
-Aim = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
+FaultTarget = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
 """A partition, its leader, one of its followers, and the controller on a third broker."""
 
 
-def _claim_fault_target(simulation: Simulation, draws: Random, name: str) -> Aim | None:
+def _claim_fault_target(simulation: Simulation, draws: Random, name: str) -> FaultTarget | None:
     """Choose the target of a fault, and block other exclusive faults.
 
     Return None if a broker is not running, another exclusive fault is active, or no target
@@ -298,8 +298,8 @@ def _claim_fault_target(simulation: Simulation, draws: Random, name: str) -> Aim
     return targets[draws.randrange(len(targets))]
 
 
-def _candidate_targets(simulation: Simulation) -> Iterator[Aim]:
-    controller = controller_of(simulation)
+def _candidate_targets(simulation: Simulation) -> Iterator[FaultTarget]:
+    controller = find_controller_host(simulation)
     image = simulation.invariants.model.image
     if controller is None or image is None:
         return

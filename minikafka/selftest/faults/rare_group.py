@@ -17,8 +17,8 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.group import (
     MEMBER_HOST,
     ask_coordinator,
-    drawn_host,
     member_hosts,
+    pick_running_host,
 )
 from minikafka.selftest.faults.steps import (
     all_running,
@@ -44,7 +44,7 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
     This needs `min.insync.replicas` of all three replicas.
     """
     follower = _find_offsets_follower(simulation)
-    host = drawn_host(simulation, draws, MEMBER_HOST)
+    host = pick_running_host(simulation, draws, MEMBER_HOST)
     if follower is None or host is None or simulation.alone:
         return
     with exclusive(simulation, "refused_removal"):

@@ -11,7 +11,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
-from minikafka.selftest.faults.disk import checked_position, is_topic_log
+from minikafka.selftest.faults.disk import is_topic_log, random_checksummed_position
 from minikafka.selftest.faults.steps import all_running, partitions, wait_at_most
 from minikafka.sim.chaos import restart_after
 
@@ -23,7 +23,7 @@ __all__ = [
     "bit_rot",
     "brief_topic",
     "clean_restart",
-    "controller_of",
+    "find_controller_host",
     "flap",
     "is_fenced",
     "late_controller",
@@ -57,7 +57,7 @@ def _is_controller(simulation: Simulation, broker: BrokerHost) -> bool:
     return node is not None and node.is_controller
 
 
-def controller_of(simulation: Simulation) -> BrokerHost | None:
+def find_controller_host(simulation: Simulation) -> BrokerHost | None:
     """Return the broker that is the active controller, or None."""
     controllers = [
         broker for broker in simulation.brokers if _is_controller(simulation, broker)
@@ -67,7 +67,7 @@ def controller_of(simulation: Simulation) -> BrokerHost | None:
 
 async def _isolate_until_fenced(simulation: Simulation, leader: BrokerHost) -> None:
     """Cut a broker off from the controller until it is fenced, then heal the link."""
-    controller = controller_of(simulation)
+    controller = find_controller_host(simulation)
     if controller is None:
         return
     simulation.network.partition(leader.host.name, controller.host.name)
@@ -139,7 +139,7 @@ async def clean_restart(simulation: Simulation, draws: Random) -> None:
 async def late_follower(simulation: Simulation, draws: Random) -> None:
     """Cut a follower off from the controller while the leader changes and changes back."""
     leader = _random_leader(simulation, draws)
-    controller = controller_of(simulation)
+    controller = find_controller_host(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
         return
@@ -167,7 +167,7 @@ def leads(simulation: Simulation, broker: BrokerHost) -> bool:
 async def late_controller(simulation: Simulation, draws: Random) -> None:
     """Delay the controller's metadata to a leader, so that it applies old decisions late."""
     leader = _random_leader(simulation, draws)
-    controller = controller_of(simulation)
+    controller = find_controller_host(simulation)
     if leader is None or controller is None:
         return
     simulation.faults += 1
@@ -183,7 +183,7 @@ async def late_controller(simulation: Simulation, draws: Random) -> None:
 async def lost_wish(simulation: Simulation, draws: Random) -> None:
     """Let a leader request a follower's return to the ISR, and lose the request or response."""
     leader = _random_leader(simulation, draws)
-    controller = controller_of(simulation)
+    controller = find_controller_host(simulation)
     others = [broker for broker in simulation.brokers if broker not in (leader, controller)]
     if leader is None or controller is None or not others or simulation.alone:
         return
@@ -239,7 +239,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
     if not names or _is_controller(simulation, broker):
         return
     name = names[draws.randrange(len(names))]
-    position = checked_position(broker.disk, name, draws)
+    position = random_checksummed_position(broker.disk, name, draws)
     if position is None:
         return
     simulation.faults += 1

@@ -30,10 +30,10 @@ def partitions(simulation: Simulation, topic: str | None = None) -> list[Partiti
 
 
 @contextlib.contextmanager
-def exclusive(simulation: Simulation, name: str) -> Iterator[None]:
+def exclusive(simulation: Simulation, fault_name: str) -> Iterator[None]:
     """Count a fault, and block other exclusive faults during the block."""
     simulation.faults += 1
-    simulation.alone[name] = None
+    simulation.alone[fault_name] = None
     try:
         yield
     finally:

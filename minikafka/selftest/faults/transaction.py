@@ -11,7 +11,11 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.core.transactions.metadata import PREPARED
-from minikafka.selftest.faults.group import cut_until_deposed, drawn_host, drawn_leader
+from minikafka.selftest.faults.group import (
+    isolate_until_leadership_lost,
+    pick_running_host,
+    pick_stoppable_leader,
+)
 from minikafka.selftest.faults.steps import restart_if_down, wait_at_most
 from minikafka.sim.chaos import crash_for_a_while
 
@@ -36,7 +40,7 @@ APPLICATION_HOST = "app-"
 
 async def application_kill(simulation: Simulation, draws: Random) -> None:
     """Kill an application's process and restart it, before or after its transaction timeout."""
-    host = drawn_host(simulation, draws, APPLICATION_HOST)
+    host = pick_running_host(simulation, draws, APPLICATION_HOST)
     if host is None:
         return
     simulation.faults += 1
@@ -47,7 +51,7 @@ async def application_kill(simulation: Simulation, draws: Random) -> None:
 
 async def application_pause(simulation: Simulation, draws: Random) -> None:
     """Pause an application, for less or more than its transaction timeout."""
-    host = drawn_host(simulation, draws, APPLICATION_HOST)
+    host = pick_running_host(simulation, draws, APPLICATION_HOST)
     if host is not None:
         simulation.faults += 1
         host.pause(draws.uniform(1, 14))
@@ -63,7 +67,7 @@ async def _choose_coordinator(simulation: Simulation, draws: Random) -> BrokerHo
         await wait_at_most(
             simulation, _DECIDED_WITHIN_S, lambda: _has_prepared_transaction(simulation)
         )
-    return drawn_leader(simulation, draws, TRANSACTIONS_TOPIC)
+    return pick_stoppable_leader(simulation, draws, TRANSACTIONS_TOPIC)
 
 
 def _has_prepared_transaction(simulation: Simulation) -> bool:
@@ -87,7 +91,7 @@ async def decider_pause(simulation: Simulation, draws: Random) -> None:
 async def decider_cut(simulation: Simulation, draws: Random) -> None:
     """Cut a transaction coordinator off from its peers until it is deposed or time is up."""
     broker = await _choose_coordinator(simulation, draws)
-    await cut_until_deposed(simulation, draws, broker, TRANSACTIONS_TOPIC)
+    await isolate_until_leadership_lost(simulation, draws, broker, TRANSACTIONS_TOPIC)
 
 
 TRANSACTION_KINDS = (

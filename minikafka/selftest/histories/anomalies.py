@@ -19,7 +19,7 @@ FOUND_MAX = 100
 _NEAR = 3
 _FINAL_READER = "the final reader"
 
-_Sighting: TypeAlias = tuple[str, Place, Sequence[tuple[int, bytes]]]
+_ObservedRecord: TypeAlias = tuple[str, Place, Sequence[tuple[int, bytes]]]
 """The process that reports records, their partition, and (offset, value) of each."""
 
 
@@ -113,7 +113,7 @@ class _HistoryIndex:
         for topic_partition, records in history.final.items():
             self.first[topic_partition] = {value: offset for offset, value in reversed(records)}
 
-    def reads(self) -> Iterator[_Sighting]:
+    def reads(self) -> Iterator[_ObservedRecord]:
         """Yield all polls, then the final contents."""
         for poll in self.history.polls:
             if not poll.positioned:
@@ -121,7 +121,7 @@ class _HistoryIndex:
         for topic_partition, records in self.history.final.items():
             yield _FINAL_READER, topic_partition, records
 
-    def reads_and_acks(self, rules: Rules) -> Iterator[_Sighting]:
+    def reads_and_acks(self, rules: Rules) -> Iterator[_ObservedRecord]:
         """Yield `reads`, then the offsets that were acknowledged to producers."""
         yield from self.reads()
         for send in self.history.sends:

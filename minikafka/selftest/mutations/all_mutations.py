@@ -48,7 +48,7 @@ def _respond_immediately(self: Any, buffers: Any) -> None:
         connection._transport.writelines(buffers)
 
 
-def _responds_out_of_order() -> list[Patch]:
+def _bug_that_responds_out_of_order() -> list[Patch]:
     return [(Slot, "answer", _respond_immediately), (Connection, "mute", lambda self: None)]
 
 
@@ -59,7 +59,7 @@ MUTATIONS: dict[str, Mutation] = {
     "answers-out-of-order": Mutation(
         "a broker overlaps requests, and sends each response as soon as it is ready",
         ("W1",),
-        _responds_out_of_order,
+        _bug_that_responds_out_of_order,
     ),
     **MOVING_MUTATIONS,
     **COMPACTION_MUTATIONS,

@@ -11,13 +11,15 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, replacing, wi
 
 
 @replacing(compaction, "_should_retain")
-def _drops_newest_record_of_key(record: Any, newest: Any, expired: bool) -> bool:
+def _should_retain_that_drops_newest_record_of_key(
+    record: Any, newest: Any, expired: bool
+) -> bool:
     key, offset, _, _ = record
     dropped: bool = offset >= newest.get(key, offset)
     return not dropped
 
 
-def replace_unchecked(self: Any, sources: Any, batches: Any) -> bool:
+def replace_segments_unchecked(self: Any, sources: Any, batches: Any) -> bool:
     """Replace the segments at the position of the sources, even if they have changed."""
     segments = self._segments
     first = segments.index_of(sources[0].base_offset)
@@ -32,7 +34,7 @@ def replace_unchecked(self: Any, sources: Any, batches: Any) -> bool:
     return True
 
 
-def _compacts_beyond_the_watermark() -> list[Patch]:
+def _bug_that_compacts_beyond_the_watermark() -> list[Patch]:
     real_backlog = compaction.backlog
 
     def backlog(log: Any, now_timestamp_ms: int) -> Backlog:
@@ -47,7 +49,7 @@ def _compacts_beyond_the_watermark() -> list[Patch]:
         count = len(sources)
         if items[first : first + count] != list(sources) or first + count == len(items):
             return False
-        return replace_unchecked(self, sources, batches)
+        return replace_segments_unchecked(self, sources, batches)
 
     return [(compaction, "backlog", backlog), (PartitionLog, "replace", replace)]
 
@@ -56,7 +58,7 @@ COMPACTION_MUTATIONS: dict[str, Mutation] = {
     "compaction-takes-the-newest": with_groups(
         "compaction keeps the oldest record of each key",
         ("S4",),
-        _drops_newest_record_of_key,
+        _should_retain_that_drops_newest_record_of_key,
         ("clock_skew",),
         ancestor="definition of cleanup.policy=compact",
         compacted=True,
@@ -64,7 +66,7 @@ COMPACTION_MUTATIONS: dict[str, Mutation] = {
     "compaction-past-watermark": with_groups(
         "compaction includes records that are not committed",
         ("S4", "R3", "R21", "G4"),
-        _compacts_beyond_the_watermark,
+        _bug_that_compacts_beyond_the_watermark,
         ("slow_link", "isolate", "kill"),
         ancestor="LogCleanerManager, firstUncleanableDirtyOffset",
         compacted=True,

@@ -10,11 +10,11 @@ from minikafka.core.groups.assignable_topics import partition_pairs
 from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
-from minikafka.selftest.mutations.group import answers_before_committing
+from minikafka.selftest.mutations.group import wait_for_commit_that_answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
-def _assigns_partitions_pending_revocation() -> list[Patch]:
+def _bug_that_assigns_partitions_pending_revocation() -> list[Patch]:
     def claim(self: Any, member: Any) -> None:
         for partition in partition_pairs(member.assigned):
             self.owners[partition] = member.member_id
@@ -30,13 +30,13 @@ def _assigns_partitions_pending_revocation() -> list[Patch]:
     ]
 
 
-def _never_retries_fencing() -> list[Patch]:
-    def expect_again(table: Any, group_id: str, member_ids: Any, now: Any) -> None:
+def _bug_that_never_retries_fencing() -> list[Patch]:
+    def skip_fencing_retry(table: Any, group_id: str, member_ids: Any, now: Any) -> None:
         """Give the members no new session."""
 
     return [
         (Timers, "schedule_until_committed", Timers.schedule),
-        (fencing, "_restart_missing_sessions", expect_again),
+        (fencing, "_restart_missing_sessions", skip_fencing_retry),
     ]
 
 
@@ -48,7 +48,7 @@ def schedule_session_timeout_once(table: Any, group: Any, member: Any, now: Any)
         schedule_session_timeout(table, group, member, now)
 
 
-def _never_extends_sessions() -> list[Patch]:
+def _bug_that_never_extends_sessions() -> list[Patch]:
     return [(consumer_heartbeat, "schedule_session_timeout", schedule_session_timeout_once)]
 
 
@@ -59,7 +59,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "M80": _consumers(
         "a partition is assigned before its previous owner has given it up",
         ("G5",),
-        _assigns_partitions_pending_revocation,
+        _bug_that_assigns_partitions_pending_revocation,
         ("member_kill", "member_pause"),
     ),
     "revocation-unawaited": _consumers(
@@ -83,18 +83,18 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "member-told-early": _consumers(
         "a member receives an epoch when the coordinator has appended it",
         ("G10", "G4"),
-        answers_before_committing,
+        wait_for_commit_that_answers_before_committing,
         ancestor="definition of acks=all",
     ),
     "consumer-unheard": _consumers(
         "heartbeats of the consumer protocol do not extend a session",
         ("G6",),
-        _never_extends_sessions,
+        _bug_that_never_extends_sessions,
     ),
     "fencing-once": _consumers(
         "a silent member stays if its removal cannot be appended at once",
         ("L7",),
-        _never_retries_fencing,
+        _bug_that_never_retries_fencing,
         ("refused_removal", "member_pause"),
         config={"min.insync.replicas": 3, "replica.lag.time.max.ms": 2_000},
         ancestor="CoordinatorTimer, retry",

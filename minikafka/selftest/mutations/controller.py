@@ -18,12 +18,12 @@ from minikafka.core.metadata.metadata_records import PartitionChanged
 from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wrapping
 
 
-def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
-    real = leadership._partition_change_record
+def _bug_that_keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
+    original = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
-        record = real(topic_id, number, old, target, new)
+        record = original(topic_id, number, old, target, new)
         if record is not None and old.last_known_elr == (record.leader,):
             return replace(record, leader_epoch=old.leader_epoch)
         return record
@@ -48,10 +48,10 @@ def _keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
 
 
 @wrapping(leadership, "elect")
-def _elects_uncleanly_without_need(
-    real: Any, partition: Any, isr: Any, is_alive: Any, **more: Any
+def _elect_that_elects_uncleanly_without_need(
+    original: Any, partition: Any, isr: Any, is_alive: Any, **more: Any
 ) -> tuple[int, bool]:
-    leader, unclean = real(partition, isr, is_alive, **more)
+    leader, unclean = original(partition, isr, is_alive, **more)
     if leader != partition.leader:
         for replica in partition.replicas:
             if replica not in isr and is_alive(replica):
@@ -60,18 +60,18 @@ def _elects_uncleanly_without_need(
 
 
 @wrapping(alter_partition, "_isr_change_error")
-def _ignores_the_partition_epoch(
-    real: Any, image: Any, sender: int, partition: Any, change: Any
+def _isr_change_error_that_ignores_the_partition_epoch(
+    original: Any, image: Any, sender: int, partition: Any, change: Any
 ) -> Any:
     known = replace(change, partition_epoch=partition.partition_epoch)
-    return real(image, sender, partition, known)
+    return original(image, sender, partition, known)
 
 
-def _accepts_duplicate_registration() -> list[Patch]:
-    real = Controller.register_broker
+def _bug_that_accepts_duplicate_registration() -> list[Patch]:
+    original = Controller.register_broker
 
     def register_broker(self: Any, command: Any, now_ms: int) -> Any:
-        decision = real(self, command, now_ms)
+        decision = original(self, command, now_ms)
         if len(decision.records) < 2:
             return decision
         broker_epoch = self.image.offset
@@ -88,14 +88,14 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M21": Mutation(
         "a leader that is elected again keeps its leader epoch",
         ("C1", "R1"),
-        _keeps_the_epoch_of_a_leader_elected_again,
+        _bug_that_keeps_the_epoch_of_a_leader_elected_again,
         ("kill", "power_loss"),
         ancestor="KAFKA-10527 (quorum)",
     ),
     "M22": Mutation(
         "the controller elects a replica outside the ISR although a member of the ISR is alive",
         ("C6",),
-        _elects_uncleanly_without_need,
+        _elect_that_elects_uncleanly_without_need,
         ("kill",),
         ancestor="definition of unclean.leader.election.enable",
         tier=1,
@@ -132,7 +132,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M27": Mutation(
         "the controller accepts an ISR that was requested for an older state",
         ("C5",),
-        _ignores_the_partition_epoch,
+        _isr_change_error_that_ignores_the_partition_epoch,
         ("late_leader",),
         ancestor="KIP-497",
         tier=1,
@@ -146,7 +146,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M94": Mutation(
         "a broker can register again while its previous registration is not fenced",
         ("C7",),
-        _accepts_duplicate_registration,
+        _bug_that_accepts_duplicate_registration,
         ("kill",),
         ancestor="KIP-631",
     ),

@@ -12,22 +12,24 @@ from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
 
 
-def _truncates_damaged_logs() -> list[Patch]:
+def _bug_that_truncates_damaged_logs() -> list[Patch]:
     return [(mended_start, "set_damage_aside", lambda *arguments: False)]
 
 
-def _overlooks_holes() -> list[Patch]:
+def _bug_that_overlooks_holes() -> list[Patch]:
     return [
         (module, "read_holes", lambda storage, name: ()) for module in (repairing, segments)
     ]
 
 
 @wrapping(StoredLogs, "_load")
-def _counts_damage_as_unclean(real: Any, self: Any, storage: Any, name: str, *more: Any) -> Any:
-    return real(self, storage, name, *more) and not self._segments[name].holes
+def _load_that_counts_damage_as_unclean(
+    original: Any, self: Any, storage: Any, name: str, *more: Any
+) -> Any:
+    return original(self, storage, name, *more) and not self._segments[name].holes
 
 
-def _deletes_whole_directories() -> list[Patch]:
+def _bug_that_deletes_whole_directories() -> list[Patch]:
     def log_names(storage: Any) -> list[str]:
         return list(dict.fromkeys(name.rpartition("/")[0] for name in storage.list("")))
 
@@ -35,10 +37,10 @@ def _deletes_whole_directories() -> list[Patch]:
         for name in storage.list(f"{log_name}/"):
             storage.delete(name)
 
-    real = replica_manager.delete_strays
+    original = replica_manager.delete_strays
 
     def delete_strays(storage: Any, hosted: Any, topic_names: Any, now_ms: int) -> list[str]:
-        return real(storage, hosted, {}, now_ms)
+        return original(storage, hosted, {}, now_ms)
 
     return [
         (replica_manager, "log_names", log_names),
@@ -48,7 +50,7 @@ def _deletes_whole_directories() -> list[Patch]:
     ]
 
 
-def _skips_log_verification() -> list[Patch]:
+def _bug_that_skips_log_verification() -> list[Patch]:
     def verification(log: Any) -> Iterator[int]:
         log.unverified_below = 0
         yield 0
@@ -82,7 +84,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-cut": Mutation(
         "a starting broker cuts its log at a damaged batch",
         ("S6", "R3"),
-        _truncates_damaged_logs,
+        _bug_that_truncates_damaged_logs,
         ("damage_after_all_stop", "changed_log", "short_log"),
         ancestor="Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018",
         profile="disks",
@@ -91,27 +93,27 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-unnoticed": Mutation(
         "a broker takes the empty batches of a hole for its records",
         ("R1", "R14"),
-        _overlooks_holes,
+        _bug_that_overlooks_holes,
         ("changed_log", "short_log", "missing_segment"),
     ),
     "damage-unclean": Mutation(
         "a broker with one damaged log leaves the ELR of all its partitions",
         ("S6",),
-        _counts_damage_as_unclean,
+        _load_that_counts_damage_as_unclean,
         ("changed_log", "short_log", "missing_segment"),
         ancestor="KIP-966",
     ),
     "backup-deleted": Mutation(
         "a starting broker deletes a user's copy of a log",
         ("S7",),
-        _deletes_whole_directories,
+        _bug_that_deletes_whole_directories,
         ("copied_log",),
         profile="disks",
     ),
     "damage-stays": Mutation(
         "a running broker neither looks for damage nor repairs it",
         ("L12", "L4"),
-        _skips_log_verification,
+        _bug_that_skips_log_verification,
         ("changed_log",),
         profile="files",
     ),

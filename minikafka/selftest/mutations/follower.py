@@ -14,72 +14,78 @@ from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, res
 
 
 @wrapping(ReplicaManager, "_become_follower")
-def _truncates_to_watermark(real: Any, self: Any, partition: Any, state: Any) -> None:
+def _become_follower_that_truncates_to_watermark(
+    original: Any, self: Any, partition: Any, state: Any
+) -> None:
     before = partition.follower
-    real(self, partition, state)
+    original(self, partition, state)
     if partition.follower is not None and partition.follower is not before:
         partition.log.truncate_to(partition.log.high_watermark)
 
 
 @wrapping(EpochCache, "end_offset_for")
-def _echoes_requested_epoch(
-    real: Any, self: Any, epoch: int, log_end_offset: int
+def _end_offset_for_that_echoes_requested_epoch(
+    original: Any, self: Any, epoch: int, log_end_offset: int
 ) -> tuple[int, int]:
-    known, end = real(self, epoch, log_end_offset)
+    known, end = original(self, epoch, log_end_offset)
     return (epoch if known >= 0 else known), end
 
 
 @wrapping(ReplicaManager, "get_leader_partition")
-def _serves_any_epoch(
-    real: Any, self: Any, topic: str, index: int, epoch: int = -1, **kw: Any
+def _get_leader_partition_that_serves_any_epoch(
+    original: Any, self: Any, topic: str, index: int, epoch: int = -1, **kw: Any
 ) -> Any:
-    return real(self, topic, index, -1, **kw)
+    return original(self, topic, index, -1, **kw)
 
 
 @wrapping(fetch_targets, "find_partition", k01_fetch)
-def _serves_any_epoch_in_sessions(
-    real: Any, replicas: Any, target: Any, *, from_replica: bool
+def _find_partition_that_serves_any_epoch_in_sessions(
+    original: Any, replicas: Any, target: Any, *, from_replica: bool
 ) -> Any:
     known = target.partition
     if known is not None and known.leader is not None and not known.deleted:
         return known
-    return real(replicas, target, from_replica=from_replica)
+    return original(replicas, target, from_replica=from_replica)
 
 
 @wrapping(ReplicaFetcher, "_apply_partition_response")
-def _advances_watermark_before_truncating(
-    real: Any, self: Any, followed: Any, result: Any
+def _apply_partition_response_that_advances_watermark_before_truncating(
+    original: Any, self: Any, followed: Any, result: Any
 ) -> Any:
     follower = followed.partition.follower
     if follower is not None and result.diverging_epoch is not None and not result.error_code:
         log = follower.log
         log.advance_high_watermark(min(result.high_watermark, log.log_end_offset))
-    return real(self, followed, result)
+    return original(self, followed, result)
 
 
-def _accepts_stale_fetch_responses() -> list[Patch]:
+def _bug_that_accepts_stale_fetch_responses() -> list[Patch]:
     always = property(lambda self: 0, lambda self, number: None)
     return [(FollowedPartition, "valid_from", always)]
 
 
 @wrapping(PartitionFollower, "on_records")
-def _skips_a_batch(real: Any, self: Any, batches: Any, watermark: int, log_start: int) -> None:
+def _on_records_that_skips_a_batch(
+    original: Any, self: Any, batches: Any, watermark: int, log_start: int
+) -> None:
     if len(batches) > 1:
         self.log.log_end_offset = batches[1].base_offset
         batches = batches[1:]
-    real(self, batches, watermark, log_start)
+    original(self, batches, watermark, log_start)
 
 
 @wrapping(fetch_operation, "read_target")
-def _reads_past_watermark(real: Any, *args: Any, from_replica: bool, **kw: Any) -> Any:
-    return real(*args, from_replica=True, **kw)
+def _read_target_that_reads_past_watermark(
+    original: Any, *args: Any, from_replica: bool, **kw: Any
+) -> Any:
+    return original(*args, from_replica=True, **kw)
 
 
 MUTATIONS: dict[str, Mutation] = {
     "M01": restless(
         "a new follower truncates its log to its own high watermark",
         ("R13", "R4", "lost-write"),
-        _truncates_to_watermark,
+        _become_follower_that_truncates_to_watermark,
         ("flap", "kill", "slow_link"),
         ancestor="KIP-101",
         tier=1,
@@ -87,7 +93,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M02": Mutation(
         "a leader returns the end offset of an epoch without the epoch that it belongs to",
         ("R1", "R14", "R16", "R17", "inconsistent-offsets"),
-        _echoes_requested_epoch,
+        _end_offset_for_that_echoes_requested_epoch,
         ("kill", "isolate", "clean_restart"),
         ancestor="KIP-279",
         tier=1,
@@ -104,7 +110,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M04": restless(
         "a leader serves fetches of any leader epoch",
         ("R16", "R6", "R13"),
-        _serves_any_epoch,
+        _get_leader_partition_that_serves_any_epoch,
         ("late_follower",),
         ancestor="KIP-320",
         tier=1,
@@ -112,7 +118,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M05": Mutation(
         "a leader checks the leader epoch only in the first request of a fetch session",
         ("R16", "R6"),
-        _serves_any_epoch_in_sessions,
+        _find_partition_that_serves_any_epoch_in_sessions,
         ("late_follower",),
         ancestor="KAFKA-9338",
         config={
@@ -124,7 +130,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M14": Mutation(
         "a follower takes over the high watermark before it truncates its log",
         ("R2", "R7", "R19"),
-        _advances_watermark_before_truncating,
+        _apply_partition_response_that_advances_watermark_before_truncating,
         ("isolate", "flap", "pause"),
         ancestor="KAFKA-14704",
         acks=1,
@@ -133,7 +139,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M15": Mutation(
         "a follower appends the response to an earlier fetch",
         ("R17", "R1", "R13"),
-        _accepts_stale_fetch_responses,
+        _bug_that_accepts_stale_fetch_responses,
         ("late_answer",),
         ancestor="KAFKA-7786, KAFKA-13207",
         tier=1,
@@ -141,12 +147,14 @@ MUTATIONS: dict[str, Mutation] = {
         acks=1,
     ),
     "follower-skips-batch": Mutation(
-        "a follower skips the first of several batches", ("R14", "R1"), _skips_a_batch
+        "a follower skips the first of several batches",
+        ("R14", "R1"),
+        _on_records_that_skips_a_batch,
     ),
     "read-past-watermark": Mutation(
         "consumers receive records that are not committed",
         ("R16", "R19"),
-        _reads_past_watermark,
+        _read_target_that_reads_past_watermark,
     ),
 }
 """By id."""

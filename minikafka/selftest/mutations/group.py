@@ -34,15 +34,17 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(GroupCoordinator, "_replay_group")
-def _loads_generation_0(real: Any, self: Any, record: Any) -> None:
-    real(self, record)
+def _replay_group_that_loads_generation_0(original: Any, self: Any, record: Any) -> None:
+    original(self, record)
     group = self.group(record.group_id)
     if group is not None:
         group.generation_id = 0
 
 
 @wrapping(committed_offsets, "commit_offsets")
-def _lets_any_generation_commit(real: Any, table: Any, command: Any, now: Any) -> Any:
+def _commit_offsets_that_lets_any_generation_commit(
+    original: Any, table: Any, command: Any, now: Any
+) -> Any:
     group = table.groups.get(command.group_id)
     wanted = command
     if group is not None and group.members and command.generation_id >= 0:
@@ -54,18 +56,18 @@ def _lets_any_generation_commit(real: Any, table: Any, command: Any, now: Any) -
             group_instance_id=None,
             generation_id=group.generation_id,
         )
-    return real(table, wanted, now)
+    return original(table, wanted, now)
 
 
 @wrapping(GroupCoordinatorRunner, "_load")
-def _replays_log_backwards(real: Any, self: Any) -> None:
+def _load_that_replays_log_backwards(original: Any, self: Any) -> None:
     forwards = PartitionLog.batches
     with patch.object(PartitionLog, "batches", lambda log: reversed(list(forwards(log)))):
-        real(self)
+        original(self)
 
 
-def _hands_out_former_assignments() -> list[Patch]:
-    real = syncing.sync_group
+def _bug_that_hands_out_former_assignments() -> list[Patch]:
+    original = syncing.sync_group
 
     def sync_group(table: Any, command: Any, answer: Any, now: Any) -> Any:
         group = table.groups.get(command.group_id)
@@ -77,7 +79,7 @@ def _hands_out_former_assignments() -> list[Patch]:
             or command.generation_id != group.generation_id
             or not leader.assignment
         ):
-            return real(table, command, answer, now)
+            return original(table, command, answer, now)
         group.pending_syncs.pop(command.member_id, None)
         answer.set(
             SyncAnswer(
@@ -93,26 +95,30 @@ def _hands_out_former_assignments() -> list[Patch]:
 
 
 @wrapping(rebalance, "complete_join_phase", membership)
-def _keeps_members_that_did_not_rejoin(real: Any, table: Any, group: Any, now: Any) -> Any:
+def _complete_join_phase_that_keeps_members_that_did_not_rejoin(
+    original: Any, table: Any, group: Any, now: Any
+) -> Any:
     late = [member for member in group.members.values() if member.awaiting_join is None]
-    decision = real(table, group, now)
+    decision = original(table, group, now)
     for member in late:
         group.members.setdefault(member.member_id, member)
     return decision
 
 
 @wrapping(ClassicGroup, "replace_static")
-def _keeps_replaced_static_member(
-    real: Any, self: Any, instance_id: str, old_id: str, new_id: str
+def _replace_static_that_keeps_replaced_static_member(
+    original: Any, self: Any, instance_id: str, old_id: str, new_id: str
 ) -> Any:
     old = self.members[old_id]
-    new = real(self, instance_id, old_id, new_id)
+    new = original(self, instance_id, old_id, new_id)
     self.members[old_id] = old
     return new
 
 
 @replacing(committed_offsets, "expired_offsets")
-def _lets_offsets_of_members_expire(table: Any, known: Any, group: Any, now: Any) -> Any:
+def _expired_offsets_that_lets_offsets_of_members_expire(
+    table: Any, known: Any, group: Any, now: Any
+) -> Any:
     mine = known.of_group(group.group_id)
     gone = tuple(
         OffsetCommitted(group.group_id, topic, partition, None)
@@ -123,35 +129,39 @@ def _lets_offsets_of_members_expire(table: Any, known: Any, group: Any, now: Any
 
 
 @wrapping(rebalance, "build_join_answer", membership)
-def _sends_leader_partial_member_list(real: Any, group: Any, member_id: str) -> Any:
-    answer = real(group, member_id)
+def _build_join_answer_that_sends_leader_partial_member_list(
+    original: Any, group: Any, member_id: str
+) -> Any:
+    answer = original(group, member_id)
     return replace(answer, members=answer.members[:1])
 
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
-def _applies_records_before_append(real: Any, self: Any, decision: Any, answer: Any) -> None:
+def _append_or_wait_that_applies_records_before_append(
+    original: Any, self: Any, decision: Any, answer: Any
+) -> None:
     if decision.on_commit is None:
         self.coordinator.commit(decision.records)
-    real(self, decision, answer)
+    original(self, decision, answer)
 
 
 @wrapping(GroupCoordinatorRunner, "_wait_for_commit")
-def answers_before_committing(
-    real: Any, self: Any, decision: Any, end_offset: int, answer: Any
+def wait_for_commit_that_answers_before_committing(
+    original: Any, self: Any, decision: Any, end_offset: int, answer: Any
 ) -> None:
     """Respond before the records of a decision are committed."""
     if decision.records:
         answer.set(decision.result)
         answer = Deferred()
-    real(self, decision, end_offset, answer)
+    original(self, decision, end_offset, answer)
 
 
 @wrapping(GroupCoordinatorRunner, "_append_or_wait")
-def _serves_reads_from_uncommitted_state(
-    real: Any, self: Any, decision: Any, answer: Any
+def _append_or_wait_that_serves_reads_from_uncommitted_state(
+    original: Any, self: Any, decision: Any, answer: Any
 ) -> None:
     if decision.records:
-        real(self, decision, answer)
+        original(self, decision, answer)
     else:
         answer.set(decision.result)
 
@@ -160,7 +170,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M73": with_groups(
         "a new coordinator starts with generation 0",
         ("G1",),
-        _loads_generation_0,
+        _replay_group_that_loads_generation_0,
         ("coordinator_kill",),
         ancestor="KIP-62",
         tier=1,
@@ -168,7 +178,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M74": with_groups(
         "the coordinator accepts a commit with any generation",
         ("G3",),
-        _lets_any_generation_commit,
+        _commit_offsets_that_lets_any_generation_commit,
         ("member_pause",),
         ancestor="KAFKA-9823",
         tier=1,
@@ -176,7 +186,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M76": with_groups(
         "a coordinator keeps the first record of each key when it loads its log",
         ("G4", "G1"),
-        _replays_log_backwards,
+        _load_that_replays_log_backwards,
         ("coordinator_kill",),
         ancestor="KAFKA-5600, KAFKA-8069",
         tier=1,
@@ -184,7 +194,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M78": with_groups(
         "a member that syncs late receives the previous assignment of the leader",
         ("G2",),
-        _hands_out_former_assignments,
+        _bug_that_hands_out_former_assignments,
         ("member_kill",),
         ancestor="KIP-62",
     ),
@@ -198,7 +208,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "late-member-stays": with_groups(
         "a member that does not rejoin in time stays in the group with its partitions",
         ("G5",),
-        _keeps_members_that_did_not_rejoin,
+        _complete_join_phase_that_keeps_members_that_did_not_rejoin,
         ("member_pause", "member_kill"),
         ancestor="KIP-62",
     ),
@@ -212,14 +222,14 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "replaced-member-stays": with_groups(
         "the previous member with an instance id stays in the group",
         ("G7",),
-        _keeps_replaced_static_member,
+        _replace_static_that_keeps_replaced_static_member,
         ("member_kill",),
         ancestor="KIP-345",
     ),
     "offsets-expire": with_groups(
         "offsets expire although members consume the topic",
         ("G8",),
-        _lets_offsets_of_members_expire,
+        _expired_offsets_that_lets_offsets_of_members_expire,
         ("clock_skew",),
         ancestor="KAFKA-13636, KIP-211",
         config={
@@ -230,26 +240,26 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "leader-hears-of-one": with_groups(
         "the leader of a group receives only one member",
         ("G9",),
-        _sends_leader_partial_member_list,
+        _build_join_answer_that_sends_leader_partial_member_list,
         ancestor="KIP-62",
     ),
     "offset-before-log": with_groups(
         "a coordinator returns an offset before it is in the log",
         ("G4",),
-        _applies_records_before_append,
+        _append_or_wait_that_applies_records_before_append,
         ("coordinator_kill", "coordinator_cut"),
         ancestor="KIP-848",
     ),
     "commit-unawaited": with_groups(
         "a coordinator responds to a commit when it has appended it",
         ("G4",),
-        answers_before_committing,
+        wait_for_commit_that_answers_before_committing,
         ancestor="definition of acks=all",
     ),
     "heartbeat-unawaited": with_groups(
         "a coordinator responds at once if it has nothing to append, with uncommitted state",
         ("G4",),
-        _serves_reads_from_uncommitted_state,
+        _append_or_wait_that_serves_reads_from_uncommitted_state,
         ancestor="KIP-848",
     ),
 }

@@ -18,8 +18,8 @@ from minikafka.selftest.mutations.mutation import (
 _FETCHES_PER_ERROR = 20
 
 
-def _fails_some_fetches() -> list[Patch]:
-    real = k01_fetch._resolve_targets
+def _bug_that_fails_some_fetches() -> list[Patch]:
+    original = k01_fetch._resolve_targets
     count = 0
 
     def targets(request: Any, *more: Any) -> Any:
@@ -27,51 +27,51 @@ def _fails_some_fetches() -> list[Patch]:
         count += 1
         if count % _FETCHES_PER_ERROR == 0:
             raise KeyError(request.session_id)
-        return real(request, *more)
+        return original(request, *more)
 
     return [(k01_fetch, "_resolve_targets", targets)]
 
 
 @wrapping(ClassicGroup, "check_member")
-def _raises_for_removed_member(
-    real: Any, self: Any, member_id: str, instance_id: str | None
+def _check_member_that_raises_for_removed_member(
+    original: Any, self: Any, member_id: str, instance_id: str | None
 ) -> None:
     if instance_id is not None:
-        real(self, member_id, instance_id)
+        original(self, member_id, instance_id)
     self.members[member_id]
 
 
-def _raises_for_group_without_offsets() -> list[Patch]:
+def _bug_that_raises_for_group_without_offsets() -> list[Patch]:
     return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
 
 
 @wrapping(k27_write_txn_markers, "_reject_late_marker")
-def _raises_for_unknown_producer(
-    real: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
+def _reject_late_marker_that_raises_for_unknown_producer(
+    original: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
 ) -> None:
     log = broker.replicas.get_leader_partition(*topic_partition).log
     log.producers.entries[producer[0]]
-    real(broker, topic_partition, producer)
+    original(broker, topic_partition, producer)
 
 
 HANDLER_MUTATIONS: dict[str, Mutation] = {
     "fetch-key-error": Mutation(
-        "one of twenty fetches fails with a KeyError", ("W4",), _fails_some_fetches
+        "one of twenty fetches fails with a KeyError", ("W4",), _bug_that_fails_some_fetches
     ),
     "heartbeat-key-error": with_groups(
         "a heartbeat of a removed member fails with a KeyError",
         ("W4",),
-        _raises_for_removed_member,
+        _check_member_that_raises_for_removed_member,
     ),
     "offsets-key-error": with_groups(
         "a group without committed offsets causes a KeyError",
         ("W4", "G4"),
-        _raises_for_group_without_offsets,
+        _bug_that_raises_for_group_without_offsets,
     ),
     "marker-key-error": transactional(
         "a marker causes a KeyError in a partition without records of its producer",
         ("W4", "L6"),
-        _raises_for_unknown_producer,
+        _reject_late_marker_that_raises_for_unknown_producer,
         ("awkward_producer", "application_pause"),
     ),
 }

@@ -30,31 +30,31 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(alter_partition, "_all_eligible")
-def _ignores_broker_epochs(real: Any, image: Any, new_isr: Any) -> Any:
-    return real(image, tuple((broker, -1) for broker, _ in new_isr))
+def _all_eligible_that_ignores_broker_epochs(original: Any, image: Any, new_isr: Any) -> Any:
+    return original(image, tuple((broker, -1) for broker, _ in new_isr))
 
 
 @wrapping(ReplicaManager, "_become_leader")
-def _caches_epoch_only_at_first_append(
-    real: Any, self: Any, partition: Any, state: Any
+def _become_leader_that_caches_epoch_only_at_first_append(
+    original: Any, self: Any, partition: Any, state: Any
 ) -> None:
-    real(self, partition, state)
+    original(self, partition, state)
     partition.log.epochs.truncate_from_end(partition.log.log_end_offset)
 
 
 @replacing(Compaction, "_compact_marker")
-def _compacts_markers_too_early(self: Any, batch: Any) -> Any:
+def _compact_marker_that_compacts_markers_too_early(self: Any, batch: Any) -> Any:
     return None if batch.next_offset < self._log.log_end_offset else batch
 
 
-def _never_advances_follower_log_start() -> list[Patch]:
+def _bug_that_never_advances_follower_log_start() -> list[Patch]:
     def low_watermark(replicas: Any, partition: Any) -> int:
         return int(partition.log.log_start_offset)
 
-    real = PartitionFollower.on_records
+    original = PartitionFollower.on_records
 
     def on_records(self: Any, batches: Any, high_watermark: int, log_start: int) -> None:
-        real(self, batches, high_watermark, 0)
+        original(self, batches, high_watermark, 0)
 
     return [
         (record_deletion, "_low_watermark", low_watermark),
@@ -63,41 +63,45 @@ def _never_advances_follower_log_start() -> list[Patch]:
 
 
 @wrapping(PendingOffsets, "end_transaction")
-def _commits_aborted_offsets(real: Any, self: Any, record: Any) -> Any:
-    return real(self, replace(record, committed=True))
+def _end_transaction_that_commits_aborted_offsets(original: Any, self: Any, record: Any) -> Any:
+    return original(self, replace(record, committed=True))
 
 
 @wrapping(membership, "_rejoin")
-def _overlooks_new_subscriptions(real: Any, join: Any, member: Any) -> Any:
+def _rejoin_that_overlooks_new_subscriptions(original: Any, join: Any, member: Any) -> Any:
     member.protocols = join.command.protocols
-    return real(join, member)
+    return original(join, member)
 
 
 @wrapping(TransactionMetadata, "with_partitions")
-def _reuses_first_transaction_start_time(real: Any, self: Any, *arguments: Any) -> Any:
-    after = real(self, *arguments)
+def _with_partitions_that_reuses_first_transaction_start_time(
+    original: Any, self: Any, *arguments: Any
+) -> Any:
+    after = original(self, *arguments)
     has_begun = self.start_timestamp_ms > 0
     return replace(after, start_timestamp_ms=self.start_timestamp_ms) if has_begun else after
 
 
 @wrapping(GroupCoordinatorRunner, "_decode_batch")
-def _loads_no_tombstones(real: Any, self: Any, batch: Any) -> list[Any]:
-    records = real(self, batch)
+def _decode_batch_that_loads_no_tombstones(original: Any, self: Any, batch: Any) -> list[Any]:
+    records = original(self, batch)
     return [
         record for record in records if not isinstance(record, GroupMetadata) or record.value
     ]
 
 
 @wrapping(k02_list_offsets, "_find_by_timestamp")
-def _skips_exact_timestamp_match(real: Any, log: Any, timestamp: int) -> Any:
-    return real(log, timestamp + 1 if timestamp > 0 else timestamp)
+def _find_by_timestamp_that_skips_exact_timestamp_match(
+    original: Any, log: Any, timestamp: int
+) -> Any:
+    return original(log, timestamp + 1 if timestamp > 0 else timestamp)
 
 
 HISTORY_MUTATIONS: dict[str, Mutation] = {
     "stale-replica-joins": Mutation(
         "the controller accepts a replica in the ISR whose broker has registered again",
         ("C5", "R4"),
-        _ignores_broker_epochs,
+        _all_eligible_that_ignores_broker_epochs,
         ("late_wish",),
         ancestor="KIP-903",
         config={
@@ -109,28 +113,28 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "epoch-at-first-append": Mutation(
         "a new leader notes its epoch only with its first batch",
         ("R15",),
-        _caches_epoch_only_at_first_append,
+        _become_leader_that_caches_epoch_only_at_first_append,
         ("flap", "kill"),
         ancestor="KAFKA-7415",
     ),
     "marker-compacted-early": Mutation(
         "compaction removes a marker while records of its transaction remain",
         ("T6", "T7", "P4", "A1", "R21"),
-        _compacts_markers_too_early,
+        _compact_marker_that_compacts_markers_too_early,
         ancestor="KIP-98",
         profile="admin",
     ),
     "deleted-records-return": Mutation(
         "DeleteRecords moves the log start offset of the leader alone",
         ("A1",),
-        _never_advances_follower_log_start,
+        _bug_that_never_advances_follower_log_start,
         ancestor="KIP-107",
         profile="admin",
     ),
     "log-start-returns": Mutation(
         "a new leader serves the records that DeleteRecords has removed",
         ("R22",),
-        _never_advances_follower_log_start,
+        _bug_that_never_advances_follower_log_start,
         ("kill", "controlled_restart"),
         ancestor="KIP-107",
         profile="upkeep",
@@ -138,13 +142,13 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "subscription-overlooked": Mutation(
         "a member of a classic group changes its subscription without a rebalance",
         ("G16",),
-        _overlooks_new_subscriptions,
+        _rejoin_that_overlooks_new_subscriptions,
         profile="admin",
     ),
     "aborted-offsets-count": transactional(
         "the offsets of an aborted transaction become the committed ones",
         ("G4",),
-        _commits_aborted_offsets,
+        _end_transaction_that_commits_aborted_offsets,
         ancestor="KIP-98",
     ),
     "waiting-member-expires": with_groups(
@@ -157,21 +161,21 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "transaction-times-out-early": Mutation(
         "the timeout of a transaction counts from the start of the producer's first one",
         ("A2",),
-        _reuses_first_transaction_start_time,
+        _with_partitions_that_reuses_first_transaction_start_time,
         ancestor="definition of transaction.timeout.ms",
         profile="admin",
     ),
     "deleted-group-returns": Mutation(
         "a new coordinator overlooks the deletion of a classic group",
         ("A1",),
-        _loads_no_tombstones,
+        _decode_batch_that_loads_no_tombstones,
         ancestor="KIP-229",
         profile="admin",
     ),
     "offset-after-the-time": Mutation(
         "ListOffsets skips the record that has exactly the requested time",
         ("A3",),
-        _skips_exact_timestamp_match,
+        _find_by_timestamp_that_skips_exact_timestamp_match,
         ancestor="KIP-79",
         profile="admin",
     ),

@@ -11,7 +11,7 @@ from minikafka.broker.coordinators.transaction_registry import ProducerIds
 from minikafka.broker.coordinators.transaction_verification import UnverifiedTransaction
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import ProducerStates
-from minikafka.selftest.mutations.compaction import replace_unchecked
+from minikafka.selftest.mutations.compaction import replace_segments_unchecked
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     replacing,
@@ -23,15 +23,17 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(CoordinatorRunner, "read_stable")
-def _reads_offsets_before_pending_commits(real: Any, self: Any, query: Any) -> Any:
+def _read_stable_that_reads_offsets_before_pending_commits(
+    original: Any, self: Any, query: Any
+) -> Any:
     self._check_active()
     result = query(self.coordinator)
-    return real(self, lambda coordinator: result)
+    return original(self, lambda coordinator: result)
 
 
 @wrapping(ProducerIds, "next")
-async def _races_on_next_producer_id(real: Any, self: Any) -> Any:
-    producer_id = await real(self)
+async def _races_on_next_producer_id(original: Any, self: Any) -> Any:
+    producer_id = await original(self)
     self._next = producer_id
     await asyncio.sleep(0)
     self._next = producer_id + 1
@@ -39,8 +41,10 @@ async def _races_on_next_producer_id(real: Any, self: Any) -> Any:
 
 
 @wrapping(ProducerStates, "_apply_marker")
-def _clears_verification_on_marker(real: Any, self: Any, batch: Any) -> None:
-    real(self, batch)
+def _apply_marker_that_clears_verification_on_marker(
+    original: Any, self: Any, batch: Any
+) -> None:
+    original(self, batch)
     self.verifications.pop(batch.producer_id, None)
 
 
@@ -48,7 +52,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "compaction-replaces-blindly": Mutation(
         "a compaction replaces segments that were truncated or deleted since it began",
         ("S4", "R2", "R14", "R15", "R21", "P4"),
-        replacing(PartitionLog, "replace")(replace_unchecked),
+        replacing(PartitionLog, "replace")(replace_segments_unchecked),
         ("busy_broker",),
         ancestor="KAFKA-6264",
         profile="upkeep",
@@ -63,7 +67,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "offsets-read-early": with_groups(
         "a coordinator reads the offsets before it waits for commits, and responds after that",
         ("G4",),
-        _reads_offsets_before_pending_commits,
+        _read_stable_that_reads_offsets_before_pending_commits,
         ("offset_reader", "member_pause"),
         ancestor="KIP-447",
     ),
@@ -84,7 +88,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "marker-forgets-next": transactional(
         "a marker cancels the verification of the next transaction's first batch",
         ("P1", "T5", "exactly-once", "atomicity"),
-        _clears_verification_on_marker,
+        _apply_marker_that_clears_verification_on_marker,
         ("busy_broker", "slow_link"),
         ancestor="KIP-890",
         survives=(

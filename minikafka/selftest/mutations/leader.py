@@ -23,21 +23,23 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @replacing(leader, "may_join")
-def _ignores_epoch_start(end: int, watermark: int, start: int) -> bool:
+def _may_join_that_ignores_epoch_start(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= watermark
 
 
 @replacing(leader, "may_join")
-def _ignores_watermark(end: int, watermark: int, start: int) -> bool:
+def _may_join_that_ignores_watermark(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= start
 
 
 @replacing(PartitionLeader, "_is_waited_for")
-def _ignores_pending_isr(self: Any, replica: int, progress: Any, now_ms: int) -> bool:
+def _is_waited_for_that_ignores_pending_isr(
+    self: Any, replica: int, progress: Any, now_ms: int
+) -> bool:
     return replica in self.isr
 
 
-def _advances_watermark_on_majority() -> list[Patch]:
+def _bug_that_advances_watermark_on_majority() -> list[Patch]:
     def maybe_advance(self: Any, now_ms: int) -> bool:
         ends = [self.log.log_end_offset]
         ends += [progress.log_end_offset for progress in self.progress.values()]
@@ -52,7 +54,9 @@ def _advances_watermark_on_majority() -> list[Patch]:
 
 
 @replacing(PartitionLeader, "maybe_advance_high_watermark")
-def _advances_watermark_under_min_isr(self: Any, now_ms: int) -> bool:
+def _maybe_advance_high_watermark_that_advances_watermark_under_min_isr(
+    self: Any, now_ms: int
+) -> bool:
     log = self.log
     lowest = log.log_end_offset
     for replica, progress in self.progress.items():
@@ -64,43 +68,47 @@ def _advances_watermark_under_min_isr(self: Any, now_ms: int) -> bool:
 
 
 @wrapping(PartitionLeader, "append")
-def _writes_under_min_isr(
-    real: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
+def _append_that_writes_under_min_isr(
+    original: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
 ) -> Any:
-    return real(self, batch, 1, now_timestamp_ms, *origin)
+    return original(self, batch, 1, now_timestamp_ms, *origin)
 
 
 @wrapping(IsrChanges, "maybe_request_change")
-def _shrinks_isr_without_controller(real: Any, self: Any, partition: Any) -> None:
-    real(self, partition)
+def _maybe_request_change_that_shrinks_isr_without_controller(
+    original: Any, self: Any, partition: Any
+) -> None:
+    original(self, partition)
     leader = partition.leader
     if leader is not None and leader.pending_isr is not None:
         leader.isr = tuple(member for member in leader.isr if member in leader.pending_isr)
 
 
 @wrapping(ReplicaManager, "_become_follower")
-def _keeps_leading_when_deposed(real: Any, self: Any, partition: Any, state: Any) -> None:
+def _become_follower_that_keeps_leading_when_deposed(
+    original: Any, self: Any, partition: Any, state: Any
+) -> None:
     if partition.leader is None:
-        real(self, partition, state)
+        original(self, partition, state)
 
 
 @replacing(IsrChanges, "_on_failure")
-def _never_retries_alter_partition(self: Any, change: Any, code: Any) -> None:
+def _on_failure_that_never_retries_alter_partition(self: Any, change: Any, code: Any) -> None:
     """Leave the ISR change pending, regardless of the controller's response."""
 
 
 @replacing(leader, "is_caught_up")
-def _evicts_idle_followers_from_isr(
+def _is_caught_up_that_evicts_idle_followers_from_isr(
     end: int, leader_end: int, caught_up: int, now: int, lag_max: int
 ) -> bool:
     return now - caught_up <= lag_max
 
 
 @wrapping(FollowerProgress, "on_fetch")
-def _keeps_lagging_followers_in_isr(
-    real: Any, self: Any, offset: int, start: int, end: int, epoch: int, now_ms: int
+def _on_fetch_that_keeps_lagging_followers_in_isr(
+    original: Any, self: Any, offset: int, start: int, end: int, epoch: int, now_ms: int
 ) -> Any:
-    moved = real(self, offset, start, end, epoch, now_ms)
+    moved = original(self, offset, start, end, epoch, now_ms)
     self.last_caught_up_ms = now_ms
     return moved
 
@@ -109,7 +117,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M06": restless(
         "a follower joins the ISR at the high watermark, even below the start of the epoch",
         ("R9", "R4", "lost-write"),
-        _ignores_epoch_start,
+        _may_join_that_ignores_epoch_start,
         ("flap", "late_fetch", "kill"),
         ancestor="KAFKA-7128",
         tier=1,
@@ -117,7 +125,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M07": Mutation(
         "a follower joins the ISR at the start of the epoch, even below the high watermark",
         ("R9", "R4"),
-        _ignores_watermark,
+        _may_join_that_ignores_watermark,
         ("slow_link", "narrow_link", "isolate"),
         ancestor="Vanlightly, Kafka replication, ISR expansion",
         config={"min.insync.replicas": 1},
@@ -125,7 +133,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M10": Mutation(
         "the high watermark waits for the recorded ISR, not for the requested one",
         ("R4", "R5", "R6", "lost-write"),
-        _ignores_pending_isr,
+        _is_waited_for_that_ignores_pending_isr,
         ("late_controller", "kill", "isolate"),
         ancestor="KIP-497",
         tier=1,
@@ -134,7 +142,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M11": Mutation(
         "the high watermark waits for a majority, as in Raft",
         ("R4", "R6", "lost-write"),
-        _advances_watermark_on_majority,
+        _bug_that_advances_watermark_on_majority,
         ("slow_link", "isolate"),
         ancestor="Raft's rule instead of the ISR's",
         tier=1,
@@ -142,7 +150,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M12": Mutation(
         "the high watermark moves while the ISR is smaller than min.insync.replicas",
         ("R6", "R19"),
-        _advances_watermark_under_min_isr,
+        _maybe_advance_high_watermark_that_advances_watermark_under_min_isr,
         ("isolate", "kill"),
         ancestor="KAFKA-15583",
         tier=1,
@@ -159,7 +167,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M18": Mutation(
         "the leader does not check min.insync.replicas before the append",
         ("R12",),
-        _writes_under_min_isr,
+        _append_that_writes_under_min_isr,
         ("isolate", "kill"),
         ancestor="definition of min.insync.replicas",
         tier=1,
@@ -168,7 +176,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M19": Mutation(
         "a leader removes members from its ISR before the controller does",
         ("R10", "R4", "R5", "lost-write"),
-        _shrinks_isr_without_controller,
+        _maybe_request_change_that_shrinks_isr_without_controller,
         ("isolate", "partition"),
         ancestor="Jepsen on Kafka 0.8 (2013)",
         tier=1,
@@ -177,7 +185,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M20": restless(
         "a deposed leader continues to lead",
         ("W3", "R8", "R1", "R2"),
-        _keeps_leading_when_deposed,
+        _become_follower_that_keeps_leading_when_deposed,
         ("pause", "flap"),
         ancestor="KIP-320",
         acks=1,
@@ -185,7 +193,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M33": Mutation(
         "a requested ISR that was refused or lost stays in flight for ever",
         ("L4",),
-        _never_retries_alter_partition,
+        _on_failure_that_never_retries_alter_partition,
         ("lost_wish",),
         ancestor="KAFKA-12751",
         patience_s=45.0,  # a lost fetch takes replica.socket.timeout.ms, even without the bug
@@ -194,7 +202,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M34": Mutation(
         "a leader removes a member at the end of the log from the ISR, because it did not fetch",
         ("R10",),
-        _evicts_idle_followers_from_isr,
+        _is_caught_up_that_evicts_idle_followers_from_isr,
         ("isolate", "pause", "partition"),
         ancestor="KAFKA-7152",
         config={"broker.session.timeout.ms": 18_000, "replica.lag.time.max.ms": 2_000},
@@ -202,7 +210,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M35": Mutation(
         "a member that fetches counts as caught up, however far it is behind",
         ("R10",),
-        _keeps_lagging_followers_in_isr,
+        _on_fetch_that_keeps_lagging_followers_in_isr,
         ("narrow_link", "slow_link"),
         ancestor="KIP-16",
         config={"replica.lag.time.max.ms": 2_000},

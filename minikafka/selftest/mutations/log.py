@@ -15,25 +15,27 @@ from minikafka.sim.engine.disk import SimDisk
 
 
 @replacing(replica_manager, "claim_directory")
-def _ignores_topic_id(storage: Any, name: str, topic_id: Any, now_ms: int) -> None:
+def _claim_directory_that_ignores_topic_id(
+    storage: Any, name: str, topic_id: Any, now_ms: int
+) -> None:
     """Use the directory without checking its topic id."""
 
 
 @wrapping(PartitionLog, "_open")
-def _starts_with_watermark_at_log_end(real: Any, self: Any) -> None:
-    real(self)
+def _open_that_starts_with_watermark_at_log_end(original: Any, self: Any) -> None:
+    original(self)
     self.high_watermark = self.log_end_offset
 
 
 @wrapping(PartitionLog, "truncate_to")
-def _keeps_dangling_epochs(real: Any, self: Any, offset: int) -> None:
+def _truncate_to_that_keeps_dangling_epochs(original: Any, self: Any, offset: int) -> None:
     if offset < self.log_end_offset:
-        real(self, offset)
+        original(self, offset)
     elif self._observer is not None:
         self._observer.truncated(self, self.log_end_offset)
 
 
-def _deletes_beyond_watermark() -> list[Patch]:
+def _bug_that_deletes_beyond_watermark() -> list[Patch]:
     real_retained = retention.count_deletable_segments
 
     log_class = partition_log.PartitionLog
@@ -56,15 +58,15 @@ def _deletes_beyond_watermark() -> list[Patch]:
 
 
 @replacing(file_batches, "check_crc", received_batches)
-def _skips_crc_check(batch: Any) -> None:
+def _check_crc_that_skips_crc_check(batch: Any) -> None:
     """Accept the batch without checking its CRC."""
 
 
 @wrapping(recovery, "checked_batches")
-def _keeps_a_torn_tail(
-    real: Any, storage: Any, name: str, position: int = 0, *more: int
+def _checked_batches_that_keeps_a_torn_tail(
+    original: Any, storage: Any, name: str, position: int = 0, *more: int
 ) -> Iterator[Any]:
-    for batch in real(storage, name, position, *more):
+    for batch in original(storage, name, position, *more):
         position += batch.size
         yield batch
     rest = b"".join(storage.read(name, position, storage.size(name)))
@@ -76,7 +78,7 @@ def _keeps_a_torn_tail(
 
 
 @replacing(FailStopStorage, "append")
-def _ignores_write_errors(self: Any, name: str, data: Any) -> int:
+def _append_that_ignores_write_errors(self: Any, name: str, data: Any) -> int:
     try:
         position: int = self._storage.append(name, data)
     except OSError:
@@ -85,7 +87,7 @@ def _ignores_write_errors(self: Any, name: str, data: Any) -> int:
 
 
 @replacing(SimDisk, "fsync")
-def _forgets_fsync(self: Any, name: str) -> None:
+def _fsync_that_forgets_fsync(self: Any, name: str) -> None:
     """Return without making the file durable."""
 
 
@@ -93,14 +95,14 @@ MUTATIONS: dict[str, Mutation] = {
     "M29": Mutation(
         "a broker opens a log directory under any topic id",
         ("C11", "R1"),
-        _ignores_topic_id,
+        _claim_directory_that_ignores_topic_id,
         ("remade_topic",),
         ancestor="KIP-516",
     ),
     "M30": Mutation(
         "after a restart, everything in the log counts as committed",
         ("R7", "R19"),
-        _starts_with_watermark_at_log_end,
+        _open_that_starts_with_watermark_at_log_end,
         ("kill",),
         ancestor="definition of the high watermark",
         tier=1,
@@ -109,7 +111,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M31": Mutation(
         "an epoch without a record survives a truncation to the end of the log",
         ("R15", "L4", "L9"),
-        _keeps_dangling_epochs,
+        _truncate_to_that_keeps_dangling_epochs,
         ("flap", "kill"),
         ancestor="KAFKA-10706",
         config=RESTLESS,
@@ -117,7 +119,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M38": Mutation(
         "retention deletes records that are not committed",
         ("R7",),
-        _deletes_beyond_watermark,
+        _bug_that_deletes_beyond_watermark,
         ("brief_topic",),
         ancestor="KAFKA-5634",
         config={
@@ -130,14 +132,14 @@ MUTATIONS: dict[str, Mutation] = {
     "M39": Mutation(
         "recovery and followers do not check checksums",
         ("S2", "R21", "R1"),
-        _skips_crc_check,
+        _check_crc_that_skips_crc_check,
         ("bit_rot",),
         ancestor="KAFKA-14104",
     ),
     "M40": Mutation(
         "recovery keeps the torn batch at the end of a file",
         ("S2", "R14", "R21"),
-        _keeps_a_torn_tail,
+        _checked_batches_that_keeps_a_torn_tail,
         ("power_loss",),
         ancestor="KAFKA-10471",
         acks=1,
@@ -145,7 +147,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M41": Mutation(
         "a broker continues after a failed write",
         ("S3", "R11", "R21"),
-        _ignores_write_errors,
+        _append_that_ignores_write_errors,
         ("disk_error", "kill"),
         ancestor="KAFKA-10778",
     ),
@@ -153,7 +155,7 @@ MUTATIONS: dict[str, Mutation] = {
         "fsync returns without making data durable",
         # R3 detects a controller that has lost records. L5 detects a stalled cluster.
         ("R3", "R2", "R1", "L2", "L3", "L4", "L5"),
-        _forgets_fsync,
+        _fsync_that_forgets_fsync,
         ("power_loss",),
     ),
 }

@@ -7,12 +7,14 @@ from typing import Any
 from minikafka.core.log import recovery, segments
 from minikafka.core.replication.progress import FollowerProgress
 from minikafka.selftest.mutations.mutation import Mutation, transactional, wrapping
-from minikafka.selftest.mutations.transaction_coordinator import accepts_late_end_txn
+from minikafka.selftest.mutations.transaction_coordinator import bug_that_accepts_late_end_txn
 
 
 @wrapping(segments, "load_segments")
-def _drops_torn_files(real: Any, storage: Any, log_name: str, *more: Any) -> Any:
-    loaded, lost = real(storage, log_name, *more)
+def _load_segments_that_drops_torn_files(
+    original: Any, storage: Any, log_name: str, *more: Any
+) -> Any:
+    loaded, lost = original(storage, log_name, *more)
     internal = log_name.startswith("__cluster_metadata")
     if internal or not lost or not loaded or lost[0].file != loaded[-1].name:
         return loaded, lost
@@ -23,31 +25,31 @@ def _drops_torn_files(real: Any, storage: Any, log_name: str, *more: Any) -> Any
 
 
 @wrapping(FollowerProgress, "on_fetch")
-def _never_lowers_follower_end_offset(
-    real: Any, self: Any, fetch_offset: int, *more: int
+def _on_fetch_that_never_lowers_follower_end_offset(
+    original: Any, self: Any, fetch_offset: int, *more: int
 ) -> Any:
-    return real(self, max(fetch_offset, self.log_end_offset), *more)
+    return original(self, max(fetch_offset, self.log_end_offset), *more)
 
 
 LOSS_MUTATIONS: dict[str, Mutation] = {
     "torn-file-dropped": Mutation(
         "recovery deletes a whole file whose last batch is torn",
         ("S3", "R4"),
-        _drops_torn_files,
+        _load_segments_that_drops_torn_files,
         ("power_loss",),
         ancestor="KAFKA-10471",
     ),
     "lost-tail-counts": Mutation(
         "a leader counts what a follower had before it lost the end of its log",
         ("R6", "R9", "R4"),
-        _never_lowers_follower_end_offset,
+        _on_fetch_that_never_lowers_follower_end_offset,
         ("power_loss",),
         ancestor="KIP-903",
     ),
     "late-end-amid-losses": transactional(
         "a late EndTxn ends the next transaction, while another topic has lost records",
         ("atomicity", "read-committed", "T2", "T3", "T5"),
-        accepts_late_end_txn,
+        bug_that_accepts_late_end_txn,
         ("application_pause", "unclean_topic"),
         ancestor="KAFKA-17754, KIP-890",
     ),

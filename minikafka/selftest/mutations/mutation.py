@@ -15,7 +15,7 @@ from minikafka.core.base.config_keys import ConfigInput
 Patch: TypeAlias = tuple[Any, str, Any]
 """An object, the name of its attribute, and the attribute's replacement during a run."""
 
-_Planting: TypeAlias = Callable[[Callable[..., Any]], Callable[[], list[Patch]]]
+_PatchDecorator: TypeAlias = Callable[[Callable[..., Any]], Callable[[], list[Patch]]]
 
 Acks: TypeAlias = Literal["all", 0, 1]
 
@@ -92,7 +92,7 @@ transactional = partial(Mutation, profile="transactions", transactions=True)
 """Returns a planted bug that only trials with transactions expose."""
 
 
-def replacing(owner: Any, name: str, *importers: Any) -> _Planting:
+def replacing(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
     """Turn a function into the `patches` of a bug that puts it in the place of `owner.name`.
 
     Args:
@@ -108,7 +108,7 @@ def returning(
     return replacing(owner, name, *importers)(lambda *arguments, **named: value)
 
 
-def wrapping(owner: Any, name: str, *importers: Any) -> _Planting:
+def wrapping(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
     """Do what `replacing` does, and pass the replaced function as the first argument."""
 
     def patches(function: Callable[..., Any]) -> list[Patch]:
@@ -127,8 +127,8 @@ def wrapping(owner: Any, name: str, *importers: Any) -> _Planting:
 class Proxy:
     """Behaves like another object, except for the given attributes."""
 
-    def __init__(self, real: Any, **attributes: Any) -> None:
-        vars(self).update(attributes, _real=real)
+    def __init__(self, original: Any, **attributes: Any) -> None:
+        vars(self).update(attributes, _real=original)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._real, name)

@@ -18,19 +18,19 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, restless, ret
 
 
 @wrapping(PartitionLog, "append_as_follower")
-def _skips_producer_state_on_followers(
-    real: Any, self: Any, batches: Any, committed_below: int = 0
+def _append_as_follower_that_skips_producer_state_on_followers(
+    original: Any, self: Any, batches: Any, committed_below: int = 0
 ) -> None:
     with patch.object(self, "producers", ProducerStates()):
-        real(self, batches, committed_below)
+        original(self, batches, committed_below)
 
 
 @wrapping(PartitionLeader, "append")
-def _updates_producer_state_on_failed_append(
-    real: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
+def _append_that_updates_producer_state_on_failed_append(
+    original: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
 ) -> Any:
     try:
-        return real(self, batch, acks, now_timestamp_ms, *origin)
+        return original(self, batch, acks, now_timestamp_ms, *origin)
     except KafkaError:
         if batch.producer_id >= 0:
             noted = Batch(batch.view)
@@ -40,7 +40,7 @@ def _updates_producer_state_on_failed_append(
         raise
 
 
-def _deduplicates_only_last_batch() -> list[Patch]:
+def _bug_that_deduplicates_only_last_batch() -> list[Patch]:
     return [(producer_state, "BATCHES_KEPT", 1)]
 
 
@@ -48,23 +48,25 @@ _accepts_any_sequence = returning(producer_state, "_check_sequence", None)
 
 
 @wrapping(producer_state.ProducerStates, "validate")
-def _accepts_stale_producer_epoch(real: Any, self: Any, batch: Any, origin: Any) -> Any:
+def _validate_that_accepts_stale_producer_epoch(
+    original: Any, self: Any, batch: Any, origin: Any
+) -> Any:
     entry = self.entries.get(batch.producer_id)
     if entry is not None and batch.producer_epoch < entry.producer_epoch:
         return None
-    return real(self, batch, origin)
+    return original(self, batch, origin)
 
 
-def _writes_duplicates() -> list[Patch]:
+def _bug_that_writes_duplicates() -> list[Patch]:
     return [*returning(ProducerEntry, "duplicate_of", None)(), *_accepts_any_sequence()]
 
 
-def _reuses_producer_ids() -> list[Patch]:
-    real = Controller.allocate_producer_ids
+def _bug_that_reuses_producer_ids() -> list[Patch]:
+    original = Controller.allocate_producer_ids
     counted: dict[Any, int] = {}
 
     def allocate_producer_ids(self: Any, command: Any) -> Any:
-        decision = real(self, command)
+        decision = original(self, command)
         first = counted.get(self, 0)
         counted[self] = first + PRODUCER_ID_BLOCK_COUNT
         return replace(decision, result=replace(decision.result, first=first))
@@ -73,8 +75,8 @@ def _reuses_producer_ids() -> list[Patch]:
 
 
 @wrapping(PartitionLog, "append_as_follower")
-def _validates_sequences_on_followers(
-    real: Any, self: Any, batches: Any, committed_below: int = 0
+def _append_as_follower_that_validates_sequences_on_followers(
+    original: Any, self: Any, batches: Any, committed_below: int = 0
 ) -> None:
     known = dict.fromkeys(self.producers.entries)
     for batch in batches:
@@ -82,14 +84,14 @@ def _validates_sequences_on_followers(
             if batch.base_sequence and batch.producer_id not in known:
                 raise KafkaError(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
             known[batch.producer_id] = None
-    real(self, batches, committed_below)
+    original(self, batches, committed_below)
 
 
 PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M43": restless(
         "followers do not update the producer state from the batches that they copy",
         ("P4", "P1", "P5"),
-        _skips_producer_state_on_followers,
+        _append_as_follower_that_skips_producer_state_on_followers,
         ("flap", "kill"),
         ancestor="KIP-98",
         tier=1,
@@ -98,7 +100,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M45": Mutation(
         "a leader updates the producer state before it appends the batch",
         ("R11", "P1", "P4", "P5"),
-        _updates_producer_state_on_failed_append,
+        _append_that_updates_producer_state_on_failed_append,
         ("isolate", "kill", "pipelined_producer"),
         ancestor="KAFKA-6683",
         tier=1,
@@ -107,7 +109,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M46": Mutation(
         "a leader detects only the last batch of a producer as a duplicate",
         ("P4", "P1"),
-        _deduplicates_only_last_batch,
+        _bug_that_deduplicates_only_last_batch,
         ("pipelined_producer", "kill"),
         ancestor="KAFKA-5494",
         tier=1,
@@ -123,14 +125,14 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "M51": Mutation(
         "a controller assigns producer ids from the start again",
         ("C10", "P7"),
-        _reuses_producer_ids,
+        _bug_that_reuses_producer_ids,
         ("kill", "pipelined_producer"),
         ancestor="KIP-730",
     ),
     "M53": Mutation(
         "a follower refuses a new producer whose first sequence number is not 0",
         ("L4",),
-        _validates_sequences_on_followers,
+        _append_as_follower_that_validates_sequences_on_followers,
         ("pipelined_producer", "kill", "isolate", "reassign"),
         ancestor="KAFKA-6003",
         config={"log.initial.task.delay.ms": 300, "log.retention.check.interval.ms": 300},
@@ -139,14 +141,14 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "duplicates-written": Mutation(
         "a leader appends a batch that was sent again",
         ("P1",),
-        _writes_duplicates,
+        _bug_that_writes_duplicates,
         ("pipelined_producer",),
         ancestor="KIP-98",
     ),
     "former-epoch-writes": Mutation(
         "a producer can write with a former epoch",
         ("P3",),
-        _accepts_stale_producer_epoch,
+        _validate_that_accepts_stale_producer_epoch,
         ("pipelined_producer",),
         ancestor="KIP-98",
     ),

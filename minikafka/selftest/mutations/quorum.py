@@ -37,61 +37,65 @@ SNAPSHOTS: Mapping[str, ConfigInput] = {
 
 
 @wrapping(EpochKeeper, "_save")
-def _votes_without_storing_it(real: Any, self: Any, state: Any) -> None:
+def _save_that_votes_without_storing_it(original: Any, self: Any, state: Any) -> None:
     if state.voted_id >= 0 > state.leader_id and state.voted_id != self.node_id:
         self.state = state
     else:
-        real(self, state)
+        original(self, state)
 
 
 @replacing(CommitTracker, "high_watermark")
-def _commits_records_of_older_epochs(self: Any, current: int) -> int:
+def _high_watermark_that_commits_records_of_older_epochs(self: Any, current: int) -> int:
     return max(current, majority_end_offset(self._durable_end_offsets, self.voters))
 
 
 @wrapping(QuorumMachine, "on_fetch_response")
-def _fetches_before_flushing(real: Any, self: Any, **fields: Any) -> Any:
+def _on_fetch_response_that_fetches_before_flushing(
+    original: Any, self: Any, **fields: Any
+) -> Any:
     with patch.object(self, "log", UnflushedLog(self.log)):
-        return real(self, **fields)
+        return original(self, **fields)
 
 
 @wrapping(QuorumMachine, "_resign")
-def _ignores_check_quorum_timeout(real: Any, self: Any, now_ms: int) -> None:
+def _resign_that_ignores_check_quorum_timeout(original: Any, self: Any, now_ms: int) -> None:
     until_ms = self.leadership.quorum_deadline_ms()
     if until_ms is None or now_ms < until_ms:
-        real(self, now_ms)  # a shutdown or removal, not a quorum timeout
+        original(self, now_ms)  # a shutdown or removal, not a quorum timeout
 
 
 @wrapping(machine, "may_grant")
-def _grants_pre_vote_despite_live_leader(real: Any, request: Any, **known: Any) -> Any:
-    return real(request, **{**known, "heard_leader": False})
+def _may_grant_that_grants_pre_vote_despite_live_leader(
+    original: Any, request: Any, **known: Any
+) -> Any:
+    return original(request, **{**known, "heard_leader": False})
 
 
 @wrapping(AppliedMetadata, "apply_committed")
-def _applies_uncommitted_metadata(real: Any, self: Any) -> None:
+def _apply_committed_that_applies_uncommitted_metadata(original: Any, self: Any) -> None:
     committed = Proxy(self._log, high_watermark=self._log.log_end_offset)
     with patch.object(self, "_log", committed):
-        real(self)
+        original(self)
 
 
 @wrapping(QuorumMachine, "start")
-def _keeps_leading_after_restart(
-    real: Any, self: Any, now_ms: int, now_timestamp_ms: int = -1
+def _start_that_keeps_leading_after_restart(
+    original: Any, self: Any, now_ms: int, now_timestamp_ms: int = -1
 ) -> Any:
     if self.state.leader_id != self.node_id or len(self.voters) == 1:
-        return real(self, now_ms, now_timestamp_ms)
+        return original(self, now_ms, now_timestamp_ms)
     self.role = Role.LEADER
     self._become_leader([self.node_id], now_ms, now_timestamp_ms)
     return self.take_effects()
 
 
 @replacing(Voter, "is_same")
-def _knows_voters_by_id_only(self: Any, node_id: int, directory_id: Any) -> bool:
+def _is_same_that_knows_voters_by_id_only(self: Any, node_id: int, directory_id: Any) -> bool:
     same: bool = self.voter_id == node_id
     return same
 
 
-def _truncates_committed_records() -> list[Patch]:
+def _bug_that_truncates_committed_records() -> list[Patch]:
     def truncation_target(log: Any, epoch: int, end_offset: int) -> int:
         own_epoch, own_end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         target: int = min(own_end, end_offset) if own_epoch == epoch else max(own_end, 0)
@@ -99,12 +103,12 @@ def _truncates_committed_records() -> list[Patch]:
 
     return [
         # Only a voter that has lost its log can lead without all committed records.
-        *_knows_voters_by_id_only(),
+        *_is_same_that_knows_voters_by_id_only(),
         (log_keeper, "truncation_target", truncation_target),
     ]
 
 
-def _changes_voters_too_early() -> list[Patch]:
+def _bug_that_changes_voters_too_early() -> list[Patch]:
     def accept_any_change(*args: Any) -> None:
         """Accept every change of the voters."""
 
@@ -115,16 +119,18 @@ def _changes_voters_too_early() -> list[Patch]:
 
 
 @wrapping(SnapshotKeeper, "_write")
-def _overstates_snapshot_offset(real: Any, self: Any, image: Any, timestamp_ms: int) -> None:
-    real(self, replace(image, offset=image.offset + 1), timestamp_ms)
+def _write_that_overstates_snapshot_offset(
+    original: Any, self: Any, image: Any, timestamp_ms: int
+) -> None:
+    original(self, replace(image, offset=image.offset + 1), timestamp_ms)
 
 
 @wrapping(LogKeeper, "clean")
-def _deletes_snapshot_at_log_start(
-    real: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
+def _clean_that_deletes_snapshot_at_log_start(
+    original: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
 ) -> None:
     before = self.log.log_start_offset
-    real(self, max_bytes, max_age_ms, now_timestamp_ms)
+    original(self, max_bytes, max_age_ms, now_timestamp_ms)
     if self.log.log_start_offset > before:
         self.snapshots.delete(self.snapshots.earliest)
 
@@ -133,7 +139,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M81": hasty(
         "a node sends its vote before it stores it",
         ("K7", "K1"),
-        _votes_without_storing_it,
+        _save_that_votes_without_storing_it,
         ELECTING,
         ancestor="Raft, 5.2",
         tier=1,
@@ -149,7 +155,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M83": hasty(
         "a leader commits a record of an older epoch by counting replicas",
         ("K6", "R3"),
-        _commits_records_of_older_epochs,
+        _high_watermark_that_commits_records_of_older_epochs,
         ELECTING,
         ancestor="KAFKA-12619",
         tier=1,
@@ -157,7 +163,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M85": Mutation(
         "a voter fetches the next records before the last ones are durable",
         ("K6", "R3"),
-        _fetches_before_flushing,
+        _on_fetch_response_that_fetches_before_flushing,
         ("power_loss",),
         ancestor="KAFKA-13884, KAFKA-17332",
         tier=1,
@@ -165,42 +171,42 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M89": Mutation(
         "a leader continues without fetches from a majority",
         ("K15",),
-        _ignores_check_quorum_timeout,
+        _resign_that_ignores_check_quorum_timeout,
         ("isolate",),
         ancestor="KAFKA-15489",
     ),
     "M90": hasty(
         "a follower with a live leader grants a pre-vote",
         ("K12",),
-        _grants_pre_vote_despite_live_leader,
+        _may_grant_that_grants_pre_vote_despite_live_leader,
         ("isolate", "partition", "slow_link"),
         ancestor="KIP-996, KAFKA-17641",
     ),
     "M92": Mutation(
         "a broker applies metadata that is not committed",
         ("C8",),
-        _applies_uncommitted_metadata,
+        _apply_committed_that_applies_uncommitted_metadata,
         ("isolate", "kill"),
         ancestor="KIP-500",
     ),
     "restarted-leader": hasty(
         "a restarted leader continues to lead in the same epoch",
         ("K10", "R1"),
-        _keeps_leading_after_restart,
+        _start_that_keeps_leading_after_restart,
         ("kill", "power_loss"),
         ancestor="KAFKA-10527",
     ),
     "M86": hasty(
         "a follower truncates committed records for a leader that lacks them after a disk replacement",
         ("R13", "R3", "R2", "K7"),
-        _truncates_committed_records,
+        _bug_that_truncates_committed_records,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KAFKA-12460",
     ),
     "M88": hasty(
         "a voter change starts before the last change, or any record of the epoch, is committed",
         ("K13",),
-        _changes_voters_too_early,
+        _bug_that_changes_voters_too_early,
         ("changed_voters", "isolate", "kill"),
         ancestor="KIP-853; Raft, single-server changes",
         tier=1,
@@ -209,14 +215,14 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M93": hasty(
         "a voter is identified by its id alone, whatever its disk",
         ("K7", "K6", "K1", "R3", "R2"),
-        _knows_voters_by_id_only,
+        _is_same_that_knows_voters_by_id_only,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KIP-853",
     ),
     "snapshot-offset": Mutation(
         "the name of a snapshot has an offset that is too high by one",
         ("K14", "R1", "R14"),
-        _overstates_snapshot_offset,
+        _write_that_overstates_snapshot_offset,
         ("kill",),
         ancestor="KAFKA-14618",
         config=SNAPSHOTS,
@@ -224,7 +230,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "snapshot-start": Mutation(
         "a node deletes the snapshot that its log starts with",
         ("K14",),
-        _deletes_snapshot_at_log_start,
+        _clean_that_deletes_snapshot_at_log_start,
         ("kill",),
         ancestor="KIP-630",
         config=SNAPSHOTS,

@@ -13,8 +13,10 @@ from minikafka.selftest.mutations.mutation import Mutation, Proxy, wrapping
 
 
 @wrapping(ReplicaManager, "_become_leader")
-def _keeps_follower_state(real: Any, self: Any, partition: Any, state: Any) -> None:
-    real(self, partition, state)
+def _become_leader_that_keeps_follower_state(
+    original: Any, self: Any, partition: Any, state: Any
+) -> None:
+    original(self, partition, state)
     known = self.__dict__.setdefault("_known_progress", {})
     kept = known.setdefault(partition.topic_partition, {})
     progress = partition.leader.progress
@@ -23,40 +25,44 @@ def _keeps_follower_state(real: Any, self: Any, partition: Any, state: Any) -> N
 
 
 @wrapping(leadership, "maybe_complete_reassignment")
-def _completes_reassignment_early(real: Any, partition: Any, assignment: Any, isr: Any) -> Any:
-    target, left = real(partition, assignment, isr)
+def _maybe_complete_reassignment_that_completes_reassignment_early(
+    original: Any, partition: Any, assignment: Any, isr: Any
+) -> Any:
+    target, left = original(partition, assignment, isr)
     staying = [replica for replica in left if replica not in target.removing]
     if not Assignment.of(target).in_progress or not staying:
         return target, left
     replicas = tuple(replica for replica in target.replicas if replica not in target.removing)
-    return real(partition, Assignment(replicas), tuple(staying))
+    return original(partition, Assignment(replicas), tuple(staying))
 
 
 @wrapping(replica_manager, "preferred_replica")
-def _prefers_read_replicas_outside_isr(real: Any, leader: Any, *arguments: Any) -> Any:
+def _preferred_replica_that_prefers_read_replicas_outside_isr(
+    original: Any, leader: Any, *arguments: Any
+) -> Any:
     all_in_sync: Any = Proxy(leader, isr=leader.replicas)
-    return real(all_in_sync, *arguments)
+    return original(all_in_sync, *arguments)
 
 
 MOVING_MUTATIONS: dict[str, Mutation] = {
     "M08": Mutation(
         "a leader keeps the fetch state of a replica that was removed and added again",
         ("R9", "R6", "R4", "R3", "R11", "C9"),
-        _keeps_follower_state,
+        _become_leader_that_keeps_follower_state,
         ("returned_replica",),
         ancestor="Vanlightly, Kafka replication, follower state",
     ),
     "M28": Mutation(
         "a reassignment ends when one of its targets is in sync",
         ("C9",),
-        _completes_reassignment_early,
+        _maybe_complete_reassignment_that_completes_reassignment_early,
         ("reassign", "slow_link", "pause"),
         ancestor="KAFKA-15665",
     ),
     "M37": Mutation(
         "a leader redirects consumers to a replica outside the ISR",
         ("R16",),
-        _prefers_read_replicas_outside_isr,
+        _preferred_replica_that_prefers_read_replicas_outside_isr,
         ("isolate", "slow_link", "pause", "kill"),
         ancestor="KAFKA-14372",
         config={"replica.selector.class": RACK_AWARE},

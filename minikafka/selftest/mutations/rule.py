@@ -36,12 +36,12 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-def _keeps_the_partition_epoch() -> list[Patch]:
-    real = leadership._partition_change_record
+def _bug_that_keeps_the_partition_epoch() -> list[Patch]:
+    original = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
     def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
-        record = real(topic_id, number, old, target, new)
+        record = original(topic_id, number, old, target, new)
         if record is None or record.leader != old.leader:
             return record
         return replace(record, partition_epoch=old.partition_epoch)
@@ -62,53 +62,53 @@ def _keeps_the_partition_epoch() -> list[Patch]:
 
 
 @wrapping(leadership, "_partition_change_record")
-def _leads_from_outside_its_isr(
-    real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
+def _partition_change_record_that_leads_from_outside_its_isr(
+    original: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
     if new.leader in new.isr and len(new.isr) > 1 and new.leader != old.leader:
         new = new._replace(isr=tuple(replica for replica in new.isr if replica != new.leader))
-    return real(topic_id, number, old, target, new)
+    return original(topic_id, number, old, target, new)
 
 
 @wrapping(leadership, "_partition_change_record")
-def _adds_isr_member_to_elr(
-    real: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
+def _partition_change_record_that_adds_isr_member_to_elr(
+    original: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
     if new.elr and new.isr:
         new = new._replace(elr=tuple(sorted((*new.elr, new.isr[0]))))
-    return real(topic_id, number, old, target, new)
+    return original(topic_id, number, old, target, new)
 
 
 @wrapping(leadership, "eligible_leader_replicas")
-def _never_clears_elr(
-    real: Any, partition: Any, isr: Any, min_isr: int, unclean_shutdown: Any = ()
+def _eligible_leader_replicas_that_never_clears_elr(
+    original: Any, partition: Any, isr: Any, min_isr: int, unclean_shutdown: Any = ()
 ) -> Any:
-    return real(partition, isr, len(isr) + 1, unclean_shutdown)
+    return original(partition, isr, len(isr) + 1, unclean_shutdown)
 
 
 @wrapping(EpochCache, "end_offset_for")
-def _ends_every_epoch_at_the_log_end(
-    real: Any, self: Any, epoch: int, log_end_offset: int
+def _end_offset_for_that_ends_every_epoch_at_the_log_end(
+    original: Any, self: Any, epoch: int, log_end_offset: int
 ) -> tuple[int, int]:
-    known, end = real(self, epoch, log_end_offset)
+    known, end = original(self, epoch, log_end_offset)
     return known, (log_end_offset if known >= 0 else end)
 
 
 @replacing(isr_changes.IsrChanges, "_on_failure")
-def _drops_pending_isr_on_failure(self: Any, change: Any, code: Any) -> None:
+def _on_failure_that_drops_pending_isr_on_failure(self: Any, change: Any, code: Any) -> None:
     change.leader.pending_isr = None
 
 
 @wrapping(machine, "may_grant")
-def _votes_twice(real: Any, request: Any, **known: Any) -> Any:
-    return real(request, **{**known, "state": replace(known["state"], voted_id=-1)})
+def _may_grant_that_votes_twice(original: Any, request: Any, **known: Any) -> Any:
+    return original(request, **{**known, "state": replace(known["state"], voted_id=-1)})
 
 
-def _counts_observers_toward_majority() -> list[Patch]:
-    real = Leadership.record_fetch
+def _bug_that_counts_observers_toward_majority() -> list[Patch]:
+    original = Leadership.record_fetch
 
     def record_fetch(self: Any, replica: Any, offset: int, *more: Any) -> None:
-        real(self, replica, offset, *more)
+        original(self, replica, offset, *more)
         self.tracker.record_end_offset(replica[0], offset)
 
     def high_watermark(self: Any, current: int) -> int:
@@ -124,16 +124,18 @@ def _counts_observers_toward_majority() -> list[Patch]:
 
 
 @wrapping(EpochKeeper, "_save")
-def _acts_in_an_epoch_without_storing_it(real: Any, self: Any, state: Any) -> None:
+def _save_that_acts_in_an_epoch_without_storing_it(
+    original: Any, self: Any, state: Any
+) -> None:
     if state.voted_id < 0:
         self.state = state
     else:
-        real(self, state)
+        original(self, state)
 
 
 @wrapping(EpochKeeper, "_on_leader")
-def _goes_back_to_an_older_epoch(
-    real: Any, self: Any, leader_id: int, epoch: int, now_ms: int
+def _on_leader_that_goes_back_to_an_older_epoch(
+    original: Any, self: Any, leader_id: int, epoch: int, now_ms: int
 ) -> None:
     stranger = leader_id not in (-1, self.node_id)
     if epoch < self.epoch and stranger and self.role in (Role.FOLLOWER, Role.UNATTACHED):
@@ -141,18 +143,20 @@ def _goes_back_to_an_older_epoch(
         self._store.write(self.state)
         self._become_follower(now_ms)
     else:
-        real(self, leader_id, epoch, now_ms)
+        original(self, leader_id, epoch, now_ms)
 
 
 @wrapping(QuorumMachine, "on_vote_request")
-def _stores_pre_votes(real: Any, self: Any, request: Any, now_ms: int) -> Any:
-    answer = real(self, request, now_ms)
+def _on_vote_request_that_stores_pre_votes(
+    original: Any, self: Any, request: Any, now_ms: int
+) -> Any:
+    answer = original(self, request, now_ms)
     if answer.granted and request.pre_vote:
         self._save(ElectionState(self.epoch, voted_id=request.candidate_id))
     return answer
 
 
-def _counts_unflushed_leader_records() -> list[Patch]:
+def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     append = QuorumMachine._append
     commit = QuorumMachine._commit
 
@@ -164,10 +168,10 @@ def _counts_unflushed_leader_records() -> list[Patch]:
             """The log end offset, even if records are not flushed."""
             return int(self.log_end_offset)
 
-    def with_unflushed_log(real: Any) -> Any:
+    def with_unflushed_log(original: Any) -> Any:
         def wrapper(self: Any, *arguments: Any) -> Any:
             with patch.object(self, "log", _Eager(self.log)):
-                return real(self, *arguments)
+                return original(self, *arguments)
 
         return wrapper
 
@@ -178,7 +182,9 @@ def _counts_unflushed_leader_records() -> list[Patch]:
 
 
 @replacing(log_keeper, "truncation_target")
-def _truncates_whole_log_on_divergence(log: Any, epoch: int, end_offset: int) -> int:
+def _truncation_target_that_truncates_whole_log_on_divergence(
+    log: Any, epoch: int, end_offset: int
+) -> int:
     return int(log.log_start_offset)
 
 
@@ -186,21 +192,21 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "partition-epoch-stays": Mutation(
         "a change of the ISR keeps the partition epoch",
         ("C1",),
-        _keeps_the_partition_epoch,
+        _bug_that_keeps_the_partition_epoch,
         ("isolate", "kill"),
         ancestor="KIP-497",
     ),
     "leader-outside-isr": restless(
         "a new leader is not in its ISR",
         ("C2",),
-        _leads_from_outside_its_isr,
+        _partition_change_record_that_leads_from_outside_its_isr,
         ("kill", "flap"),
         ancestor="KIP-966",
     ),
     "elr-in-isr": Mutation(
         "a member that stays in the ISR is in the ELR too",
         ("C2",),
-        _adds_isr_member_to_elr,
+        _partition_change_record_that_adds_isr_member_to_elr,
         ("kill", "isolate"),
         ancestor="KIP-966",
         config={"min.insync.replicas": 3},
@@ -208,7 +214,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "elr-stays": Mutation(
         "the ELR keeps its members although the ISR is large enough",
         ("C2",),
-        _never_clears_elr,
+        _eligible_leader_replicas_that_never_clears_elr,
         ("kill", "isolate"),
         ancestor="KIP-966",
         config={"min.insync.replicas": 2},
@@ -223,7 +229,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "epoch-without-end": Mutation(
         "every epoch ends at the end of the log",
         ("R1", "R13", "R16", "R17", "R15"),
-        _ends_every_epoch_at_the_log_end,
+        _end_offset_for_that_ends_every_epoch_at_the_log_end,
         ("kill", "isolate", "flap"),
         ancestor="KIP-101",
         config={**RESTLESS, "min.insync.replicas": 1},
@@ -232,7 +238,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "wish-forgotten": Mutation(
         "a leader forgets a requested ISR if the response is lost",
         ("R5",),
-        _drops_pending_isr_on_failure,
+        _on_failure_that_drops_pending_isr_on_failure,
         ("lost_wish",),
         ancestor="KIP-497",
         config={"replica.lag.time.max.ms": 1_000, "broker.session.timeout.ms": 9_000},
@@ -240,49 +246,49 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "second-vote": hasty(
         "a node votes for several candidates in an epoch",
         ("K7", "K1"),
-        _votes_twice,
+        _may_grant_that_votes_twice,
         ELECTING,
         ancestor="Raft, 5.2",
     ),
     "observers-count": hasty(
         "observers count towards a majority",
         ("K6",),
-        _counts_observers_toward_majority,
+        _bug_that_counts_observers_toward_majority,
         ELECTING,
         ancestor="KIP-595",
     ),
     "epoch-not-stored": hasty(
         "a node acts in an epoch that it has not stored",
         ("K9", "K7"),
-        _acts_in_an_epoch_without_storing_it,
+        _save_that_acts_in_an_epoch_without_storing_it,
         ("kill", "isolate"),
         ancestor="KIP-595",
     ),
     "older-epoch": hasty(
         "a node returns to the epoch of a former leader",
         ("K9", "K1"),
-        _goes_back_to_an_older_epoch,
+        _on_leader_that_goes_back_to_an_older_epoch,
         ELECTING,
         ancestor="KIP-595",
     ),
     "stored-pre-vote": hasty(
         "a node stores a pre-vote like a vote",
         ("K12", "K7", "K1"),
-        _stores_pre_votes,
+        _on_vote_request_that_stores_pre_votes,
         ELECTING,
         ancestor="KIP-996",
     ),
     "leader-unflushed": Mutation(
         "the leader counts its records towards a majority before it has flushed them",
         ("K6", "R3"),
-        _counts_unflushed_leader_records,
+        _bug_that_counts_unflushed_leader_records,
         ("power_loss",),
         ancestor="KIP-595",
     ),
     "committed-cut": hasty(
         "a voter whose log diverges from the leader's drops its whole log",
         ("R13",),
-        _truncates_whole_log_on_divergence,
+        _truncation_target_that_truncates_whole_log_on_divergence,
         ELECTING,
         ancestor="KAFKA-12460",
     ),

@@ -88,11 +88,16 @@ class SearchResult:
         replay = None if stored is None else RecordedSeed(**stored)
         before = str(data.get("before", ""))
         return cls(
-            int(cast("int", data["seeds"])), rule, oracle_of(rule), others, replay, before
+            int(cast("int", data["seeds"])),
+            rule,
+            category_of_rule(rule),
+            others,
+            replay,
+            before,
         )
 
 
-def oracle_of(rule: str) -> Oracle:
+def category_of_rule(rule: str) -> Oracle:
     """Return the kind of a rule."""
     if not rule:
         return ""
@@ -111,7 +116,7 @@ def score_reports(reports: Iterable[Report], expected: Iterable[str]) -> SearchR
         for name in report.violations:
             if name in wanted:
                 replay = RecordedSeed(report.seed, name, round(report.virtual_s, 2))
-                return SearchResult(count, name, oracle_of(name), tuple(others), replay)
+                return SearchResult(count, name, category_of_rule(name), tuple(others), replay)
             others[name] = None
     return SearchResult(count, "", "", tuple(others))
 
@@ -168,7 +173,7 @@ To run a bug yourself: `minikafka trials --seeds 0:200 --seconds {seconds:g} --m
 """
 
 
-def score_document(
+def render_scores_document(
     mutations: Mapping[str, Mutation], search_results: Mapping[str, SearchResult]
 ) -> str:
     """Return the text of docs/maintainers/mutations.md."""

@@ -26,66 +26,74 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @wrapping(SharePartitionRunner, "_persist_transition")
-def _answers_before_writing(real: Any, self: Any, transition: Any) -> Any:
-    real(self, transition)
+def _persist_transition_that_answers_before_writing(
+    original: Any, self: Any, transition: Any
+) -> Any:
+    original(self, transition)
     answer: Deferred[None] = Deferred()
     answer.set(None)
     return answer
 
 
 @wrapping(ShareCoordinator, "write")
-def _does_not_fence_leaders(real: Any, self: Any, command: Any, now: Any) -> Any:
+def _write_that_does_not_fence_leaders(original: Any, self: Any, command: Any, now: Any) -> Any:
     share = self._shares.get(command.key)
     if share is None or command.leader_epoch >= self._leader_epochs[command.key]:
-        return real(self, command, now)
+        return original(self, command, now)
     record = self._update_or_snapshot_record(share, command, now, command.leader_epoch)
     return Decision((record,), None)
 
 
-def _lets_start_offset_regress() -> list[Patch]:
-    real = ShareCoordinator.write
+def _bug_that_lets_start_offset_regress() -> list[Patch]:
+    original = ShareCoordinator.write
 
     def write(self: Any, command: Any, now: Any) -> Any:
-        decision = real(self, command, now)
+        decision = original(self, command, now)
         [record] = decision.records
         value = replace(record.value, start_offset=command.start_offset)
         return replace(decision, records=(replace(record, value=value),))
 
     # The start offset moves back only if a former leader retries a write.
-    return [(ShareCoordinator, "write", write), *_ignores_in_flight_state_writes()]
+    return [(ShareCoordinator, "write", write), *_bug_that_ignores_in_flight_state_writes()]
 
 
-def _ignores_in_flight_state_writes() -> list[Patch]:
-    real = Persister.write
+def _bug_that_ignores_in_flight_state_writes() -> list[Patch]:
+    original = Persister.write
 
     async def write(self: Any, *arguments: Any) -> None:
-        await real(self, *arguments[:6])
+        await original(self, *arguments[:6])
 
     return [(SharePartitionRunner, "is_writing", False), (Persister, "write", write)]
 
 
 @wrapping(SharePartition, "__init__")
-def _resets_delivery_counts_on_load(
-    real: Any, self: Any, start_offset: int, batches: Any = (), limits: Any = None
+def _init_that_resets_delivery_counts_on_load(
+    original: Any, self: Any, start_offset: int, batches: Any = (), limits: Any = None
 ) -> None:
-    real(self, start_offset, [batch._replace(delivery_count=0) for batch in batches], limits)
+    original(
+        self, start_offset, [batch._replace(delivery_count=0) for batch in batches], limits
+    )
 
 
 @wrapping(SharePartition, "expire")
-def _expires_locks_early(real: Any, self: Any, now_ms: int) -> Any:
-    return real(self, now_ms + 2_000)
+def _expire_that_expires_locks_early(original: Any, self: Any, now_ms: int) -> Any:
+    return original(self, now_ms + 2_000)
 
 
 @wrapping(SharePartition, "_apply_acknowledge_type")
-def _ignores_renewals(real: Any, self: Any, in_flight: Any, kind: int, *arguments: Any) -> None:
+def _apply_acknowledge_type_that_ignores_renewals(
+    original: Any, self: Any, in_flight: Any, kind: int, *arguments: Any
+) -> None:
     if kind != RENEW:
-        real(self, in_flight, kind, *arguments)
+        original(self, in_flight, kind, *arguments)
 
 
 @wrapping(SharePartition, "_unlock_records")
-def _resets_delivery_count_on_release(real: Any, self: Any, in_flight: Any, state: Any) -> None:
+def _unlock_records_that_resets_delivery_count_on_release(
+    original: Any, self: Any, in_flight: Any, state: Any
+) -> None:
     in_flight.delivery_count = 0
-    real(self, in_flight, state)
+    original(self, in_flight, state)
 
 
 _shares = partial(with_groups, protocol="share", ancestor="KIP-932")
@@ -95,24 +103,24 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-answer-early": _shares(
         "a leader responds to an acknowledgement before it has stored it",
         ("G14", "G11"),
-        _answers_before_writing,
+        _persist_transition_that_answers_before_writing,
     ),
     "share-leader-unfenced": _shares(
         "a former leader of a partition can still write share state",
         ("G14",),
-        _does_not_fence_leaders,
+        _write_that_does_not_fence_leaders,
         ("flap", "isolate", "pause"),
     ),
     "share-start-back": _shares(
         "a late write moves the start offset of a share-partition back",
         ("G14",),
-        _lets_start_offset_regress,
+        _bug_that_lets_start_offset_regress,
         ("reset", "slow_link"),
     ),
     "share-former-unheard": _shares(
         "a leader reads its share state while a write of its own is in transit",
         ("G11", "G13"),
-        _ignores_in_flight_state_writes,
+        _bug_that_ignores_in_flight_state_writes,
         ("reset", "slow_link"),
     ),
     "share-lock-kept": _shares(
@@ -123,24 +131,24 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
         ("G12",),
-        _expires_locks_early,
+        _expire_that_expires_locks_early,
     ),
     "share-renewal-ignored": _shares(
         "a renewed lock ends when the original lock would have ended",
         ("G12",),
-        _ignores_renewals,
+        _apply_acknowledge_type_that_ignores_renewals,
         ancestor="KIP-1222",
     ),
     "share-count-forgotten": _shares(
         "a new leader starts to count deliveries from zero",
         ("G13",),
-        _resets_delivery_counts_on_load,
+        _init_that_resets_delivery_counts_on_load,
         ("kill", "flap"),
     ),
     "share-release-uncounted": _shares(
         "a released record starts to count its deliveries from zero",
         ("G15",),
-        _resets_delivery_count_on_release,
+        _unlock_records_that_resets_delivery_count_on_release,
     ),
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",

@@ -7,11 +7,11 @@ from functools import partial
 from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.groups.streams import streams_heartbeat, task_reconciliation
 from minikafka.selftest.mutations.consumer_group import schedule_session_timeout_once
-from minikafka.selftest.mutations.group import answers_before_committing
+from minikafka.selftest.mutations.group import wait_for_commit_that_answers_before_committing
 from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
 
 
-def _never_extends_sessions() -> list[Patch]:
+def _bug_that_never_extends_sessions() -> list[Patch]:
     return [(streams_heartbeat, "schedule_session_timeout", schedule_session_timeout_once)]
 
 
@@ -34,12 +34,12 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "streams-unheard": _streams(
         "heartbeats of streams groups do not extend a session",
         ("G6",),
-        _never_extends_sessions,
+        _bug_that_never_extends_sessions,
     ),
     "tasks-told-early": _streams(
         "a member receives its tasks when the coordinator has appended them",
         ("G10", "G4"),
-        answers_before_committing,
+        wait_for_commit_that_answers_before_committing,
         ancestor="definition of acks=all",
     ),
 }

@@ -26,63 +26,65 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-def accepts_late_end_txn() -> list[Patch]:
+def bug_that_accepts_late_end_txn() -> list[Patch]:
     """Let an EndTxn with the previous epoch end a transaction that is ongoing."""
 
     return [(ending, "_V2_RETRY", ending._V1)]
 
 
 @replacing(TransactionMetadata, "prepare_fencing_abort")
-def _times_out_without_fencing(self: Any, version: int, timestamp_ms: int) -> Any:
+def _prepare_fencing_abort_that_times_out_without_fencing(
+    self: Any, version: int, timestamp_ms: int
+) -> Any:
     state = TransactionState.PREPARE_ABORT
     return self.prepare_commit_or_abort(state, 0, NO_PRODUCER_ID, timestamp_ms)
 
 
 @wrapping(TransactionCoordinator, "end_transaction")
-def _sends_markers_before_prepare_commits(
-    real: Any, self: Any, command: Any, new_producer_id: Any, now: Any
+def _end_transaction_that_sends_markers_before_prepare_commits(
+    original: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
-    decision = real(self, command, new_producer_id, now)
+    decision = original(self, command, new_producer_id, now)
     for record in decision.records:
         self._queue_markers(record.transactional_id, record.metadata)
     return decision
 
 
 @wrapping(TransactionCoordinator, "on_loaded")
-def _aborts_prepared_commits_on_load(real: Any, self: Any, now: Any) -> None:
-    real(self, now)
+def _on_loaded_that_aborts_prepared_commits_on_load(original: Any, self: Any, now: Any) -> None:
+    original(self, now)
     self._owed = {key: replace(owed, committed=False) for key, owed in self._owed.items()}
 
 
 @wrapping(TransactionCoordinator, "on_loaded")
-def _drops_pending_markers_on_load(real: Any, self: Any, now: Any) -> None:
-    real(self, now)
+def _on_loaded_that_drops_pending_markers_on_load(original: Any, self: Any, now: Any) -> None:
+    original(self, now)
     self._owed.clear()
 
 
 @wrapping(TransactionCoordinator, "complete")
-def _completes_twice(real: Any, self: Any, owed: Any, now: Any) -> Any:
-    decision = real(self, owed, now)
+def _complete_that_completes_twice(original: Any, self: Any, owed: Any, now: Any) -> Any:
+    decision = original(self, owed, now)
     return replace(decision, records=(*decision.records, *decision.records))
 
 
 @wrapping(marker_sender, "outcome_of")
-def _never_retries_failed_markers(real: Any, code: Any) -> Any:
-    outcome = real(code)
+def _outcome_of_that_never_retries_failed_markers(original: Any, code: Any) -> Any:
+    outcome = original(code)
     return MarkerOutcome.NEEDLESS if outcome is MarkerOutcome.AGAIN else outcome
 
 
 @wrapping(transaction_coordinator, "initialize")
-def _initializes_without_fencing(
-    real: Any, known: Any, command: Any, new_producer_id: Any, **options: Any
+def _initialize_that_initializes_without_fencing(
+    original: Any, known: Any, command: Any, new_producer_id: Any, **options: Any
 ) -> Any:
     if known is not None and known.state is TransactionState.ONGOING:
         return known
-    return real(known, command, new_producer_id, **options)
+    return original(known, command, new_producer_id, **options)
 
 
-def _begins_before_markers_are_written() -> list[Patch]:
-    real = TransactionCoordinator.add_partitions
+def _bug_that_begins_before_markers_are_written() -> list[Patch]:
+    original = TransactionCoordinator.add_partitions
 
     def add_partitions(self: Any, command: Any, now: Any) -> Any:
         known = self._known.get(command.transactional_id)
@@ -90,7 +92,7 @@ def _begins_before_markers_are_written() -> list[Patch]:
             # Treat the transaction as complete. The log still has its prepared state.
             known = replace(known, state=TransactionState.COMPLETE_COMMIT)
             self._known[command.transactional_id] = known
-        return real(self, command, now)
+        return original(self, command, now)
 
     def check_transition(former: Any, state: Any) -> None:
         """Accept any state transition."""
@@ -102,10 +104,10 @@ def _begins_before_markers_are_written() -> list[Patch]:
 
 
 @wrapping(TransactionCoordinator, "init_producer_id")
-def _bumps_epoch_before_append(
-    real: Any, self: Any, command: Any, new_producer_id: Any, now: Any
+def _init_producer_id_that_bumps_epoch_before_append(
+    original: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
-    decision = real(self, command, new_producer_id, now)
+    decision = original(self, command, new_producer_id, now)
     for record in decision.records:
         if record.metadata.state is TransactionState.EMPTY:
             self._known[record.transactional_id] = record.metadata
@@ -119,7 +121,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M55": transactional(
         "a late EndTxn ends the next transaction",
         ("atomicity", "read-committed", "T2", "T3", "T5"),
-        accepts_late_end_txn,
+        bug_that_accepts_late_end_txn,
         ("application_pause", "kill"),
         ancestor="KAFKA-17754, KIP-890",
         tier=1,
@@ -127,7 +129,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M57": transactional(
         "a producer whose transaction was aborted after a timeout can continue",
         ("T11", "T9", "atomicity"),
-        _times_out_without_fencing,
+        _prepare_fencing_abort_that_times_out_without_fencing,
         ("application_pause",),
         ancestor="KAFKA-6119",
         tier=1,
@@ -135,7 +137,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M59": transactional(
         "a coordinator sends markers before its decision is committed",
         ("T2",),
-        _sends_markers_before_prepare_commits,
+        _end_transaction_that_sends_markers_before_prepare_commits,
         _DYING,
         ancestor="KIP-98",
         tier=1,
@@ -143,7 +145,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M60": transactional(
         "a new coordinator aborts a transaction that its predecessor has decided to commit",
         ("T2",),
-        _aborts_prepared_commits_on_load,
+        _on_loaded_that_aborts_prepared_commits_on_load,
         _DYING,
         ancestor="KIP-98",
         tier=1,
@@ -151,14 +153,14 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M62": transactional(
         "a coordinator writes the completion of a transaction twice",
         ("T1",),
-        _completes_twice,
+        _complete_that_completes_twice,
         _DYING,
         ancestor="KAFKA-10080",
     ),
     "M71": transactional(
         "a producer's epoch grows although nothing could be written",
         ("T9",),
-        _bumps_epoch_before_append,
+        _init_producer_id_that_bumps_epoch_before_append,
         ("kill", "application_kill", "isolate"),
         ancestor="KAFKA-9666",
         config={"transaction.state.log.min.isr": 3},
@@ -166,14 +168,14 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "transaction-owed-forgotten": transactional(
         "a new coordinator sends no markers for its predecessor's decisions",
         ("L6",),
-        _drops_pending_markers_on_load,
+        _on_loaded_that_drops_pending_markers_on_load,
         _DYING,
         ancestor="KIP-98",
     ),
     "transaction-complete-early": transactional(
         "a transaction completes without the marker of a partition that could not append it",
         ("T3", "L6"),
-        _never_retries_failed_markers,
+        _outcome_of_that_never_retries_failed_markers,
         ("kill", "flap"),
         ancestor="KIP-98",
         config=RESTLESS,
@@ -181,14 +183,14 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "transaction-begins-early": transactional(
         "a transaction starts while markers of the previous one are missing",
         ("T1", "T5", "T3"),
-        _begins_before_markers_are_written,
+        _bug_that_begins_before_markers_are_written,
         ("isolate", "kill", "slow_link"),
         ancestor="KIP-98",
     ),
     "transaction-two-owners": transactional(
         "a second producer gets a transactional id while its transaction is ongoing",
         ("T10", "T1", "P7"),
-        _initializes_without_fencing,
+        _initialize_that_initializes_without_fencing,
         ("application_kill",),
         ancestor="KIP-98",
     ),

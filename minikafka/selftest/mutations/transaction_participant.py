@@ -22,35 +22,39 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-def _reads_open_transactions() -> list[Patch]:
+def _bug_that_reads_open_transactions() -> list[Patch]:
     stable = property(lambda log: log.high_watermark)
     return [(ReadableLog, "last_stable_offset", stable)]
 
 
 @wrapping(TransactionIndex, "end")
-def _advances_lso_on_uncommitted_marker(
-    real: Any, self: Any, *ended: Any, committed: bool
+def _end_that_advances_lso_on_uncommitted_marker(
+    original: Any, self: Any, *ended: Any, committed: bool
 ) -> None:
-    real(self, *ended, committed=committed)
+    original(self, *ended, committed=committed)
     self.on_high_watermark(NEVER)
 
 
 @wrapping(PartitionLog, "_open")
-def _drops_aborted_index_on_restart(real: Any, self: Any) -> None:
-    real(self)
+def _open_that_drops_aborted_index_on_restart(original: Any, self: Any) -> None:
+    original(self)
     self.producers.transactions.aborted.clear()
     self.producers.transactions._last_offsets.clear()
 
 
 @wrapping(OffsetTable, "replay")
-def _shows_offsets_of_open_transactions(real: Any, self: Any, record: Any) -> Any:
-    return real(self, record.offset if isinstance(record, PendingOffset) else record)
+def _replay_that_shows_offsets_of_open_transactions(
+    original: Any, self: Any, record: Any
+) -> Any:
+    return original(self, record.offset if isinstance(record, PendingOffset) else record)
 
 
 @wrapping(committed_offsets, "_check_committer")
-def _accepts_offsets_of_former_members(real: Any, table: Any, command: Any, now: Any) -> None:
+def _check_committer_that_accepts_offsets_of_former_members(
+    original: Any, table: Any, command: Any, now: Any
+) -> None:
     if command.producer is None:
-        real(table, command, now)
+        original(table, command, now)
 
 
 TRANSACTED_MUTATIONS: dict[str, Mutation] = {
@@ -65,7 +69,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M63": transactional(
         "read_committed consumers read past open transactions",
         ("T6", "read-committed"),
-        _reads_open_transactions,
+        _bug_that_reads_open_transactions,
         ("application_pause",),
         ancestor="KIP-98",
         tier=1,
@@ -73,14 +77,14 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M64": transactional(
         "a transaction counts as ended before its marker is committed",
         ("T6",),
-        _advances_lso_on_uncommitted_marker,
+        _end_that_advances_lso_on_uncommitted_marker,
         ("isolate", "kill", "slow_link"),
         ancestor="KIP-98",
     ),
     "M66": transactional(
         "a restarted broker does not know which transactions were aborted",
         ("T7", "R21", "read-committed", "exactly-once"),
-        _drops_aborted_index_on_restart,
+        _open_that_drops_aborted_index_on_restart,
         ("kill", "flap"),
         ancestor="KAFKA-7866",
         tier=1,
@@ -96,7 +100,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M68": transactional(
         "offsets of a transaction are visible before it is committed",
         ("G4", "exactly-once"),
-        _shows_offsets_of_open_transactions,
+        _replay_that_shows_offsets_of_open_transactions,
         ("application_pause", "kill"),
         ancestor="KIP-98",
         tier=1,
@@ -111,7 +115,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M70": transactional(
         "the coordinator accepts transactional offsets from a former member",
         ("G3", "T13"),
-        _accepts_offsets_of_former_members,
+        _check_committer_that_accepts_offsets_of_former_members,
         ("application_pause",),
         ancestor="KIP-447",
         tier=1,

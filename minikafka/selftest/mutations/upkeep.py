@@ -25,14 +25,14 @@ from minikafka.selftest.mutations.mutation import (
 
 
 @replacing(committed_offsets, "_is_expired")
-def _expires_offsets_since_their_commit(
+def _is_expired_that_expires_offsets_since_their_commit(
     group: Any, value: Any, timestamp_ms: int, retention_ms: int
 ) -> bool:
     return bool(timestamp_ms - value.commit_timestamp_ms >= retention_ms)
 
 
 @replacing(retention, "_is_segment_expired")
-def _measures_age_from_the_first_record(
+def _is_segment_expired_that_measures_age_from_the_first_record(
     segment: Any, config: Any, now_timestamp_ms: int, lead_ms: Any
 ) -> bool:
     if config.retention_ms < 0 or not segment.batches:
@@ -42,10 +42,10 @@ def _measures_age_from_the_first_record(
 
 
 @wrapping(retention, "count_deletable_segments")
-def _deletes_one_segment_more(
-    real: Any, segments: Any, config: Any, high_watermark: int, *more: Any
+def _count_deletable_segments_that_deletes_one_segment_more(
+    original: Any, segments: Any, config: Any, high_watermark: int, *more: Any
 ) -> Any:
-    count = real(segments, config, high_watermark, *more)
+    count = original(segments, config, high_watermark, *more)
     size = sum(segment.size for segment in segments[count:])
     if 0 <= config.retention_bytes < size and segments[count].next_offset <= high_watermark:
         return count + 1
@@ -53,7 +53,7 @@ def _deletes_one_segment_more(
 
 
 @replacing(ProducerStates, "remove_expired")
-def _expires_producers_in_transactions(
+def _remove_expired_that_expires_producers_in_transactions(
     self: Any, now_timestamp_ms: int, expiration_ms: int
 ) -> None:
     last_ms = now_timestamp_ms - expiration_ms
@@ -63,39 +63,39 @@ def _expires_producers_in_transactions(
 
 
 @wrapping(TransactionMetadata, "_transition_to")
-def _never_refreshes_last_update_time(
-    real: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
+def _transition_to_that_never_refreshes_last_update_time(
+    original: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
 ) -> Any:
     if state is not TransactionState.EMPTY:
         timestamp_ms = self.last_update_timestamp_ms
-    return real(self, timestamp_ms, state, **changes)
+    return original(self, timestamp_ms, state, **changes)
 
 
 @wrapping(compaction, "compact_batch")
-def _drops_tombstones_at_once(
-    real: Any, batch: Any, newest: Any, now_timestamp_ms: int, delete_retention_ms: int
+def _compact_batch_that_drops_tombstones_at_once(
+    original: Any, batch: Any, newest: Any, now_timestamp_ms: int, delete_retention_ms: int
 ) -> Any:
-    return real(batch, newest, now_timestamp_ms, 0)
+    return original(batch, newest, now_timestamp_ms, 0)
 
 
 @wrapping(ShareCoordinator, "_update_or_snapshot_record")
-def _snapshots_only_last_share_update(
-    real: Any, self: Any, share: Any, command: Any, now: Any, leader_epoch: int
+def _update_or_snapshot_record_that_snapshots_only_last_share_update(
+    original: Any, self: Any, share: Any, command: Any, now: Any, leader_epoch: int
 ) -> Any:
-    record = real(self, share, command, now, leader_epoch)
+    record = original(self, share, command, now, leader_epoch)
     if not isinstance(record, ShareSnapshot) or record.value is None:
         return record
     last = combine((), command.batches, record.value.start_offset)
     return replace(record, value=replace(record.value, batches=last))
 
 
-def _expires_producers_once() -> list[Patch]:
-    real = LogCleaner.expire_producers
+def _bug_that_expires_producers_once() -> list[Patch]:
+    original = LogCleaner.expire_producers
 
     def expire_producers(self: Any) -> None:
         if self not in done:
             done.append(self)
-            real(self)
+            original(self)
 
     done: list[Any] = []
     return [(LogCleaner, "expire_producers", expire_producers)]
@@ -107,48 +107,48 @@ UPKEEP_MUTATIONS: dict[str, Mutation] = {
     "offsets-expire-early": _upkeep(
         "the offsets of an empty group expire from their commit on, not from its end on",
         ("G8",),
-        _expires_offsets_since_their_commit,
+        _is_expired_that_expires_offsets_since_their_commit,
         ancestor="KIP-211",
     ),
     "retention-by-first-record": _upkeep(
         "retention.ms counts from the first record of a segment",
         ("S5",),
-        _measures_age_from_the_first_record,
+        _is_segment_expired_that_measures_age_from_the_first_record,
         ancestor="KIP-32",
     ),
     "retention-one-more": _upkeep(
         "retention.bytes deletes one segment too many",
         ("S5",),
-        _deletes_one_segment_more,
+        _count_deletable_segments_that_deletes_one_segment_more,
         ancestor="definition of retention.bytes",
     ),
     "producer-expires-in-transaction": _upkeep(
         "the state of a producer expires although it has an open transaction",
         ("P8", "T6", "T7", "L6"),
-        _expires_producers_in_transactions,
+        _remove_expired_that_expires_producers_in_transactions,
         ancestor="KAFKA-14402",
     ),
     "transactional-id-expires-in-use": _upkeep(
         "only InitProducerId counts as a use of a transactional id",
         ("T14",),
-        _never_refreshes_last_update_time,
+        _transition_to_that_never_refreshes_last_update_time,
         ancestor="definition of transactional.id.expiration.ms",
     ),
     "tombstones-go-early": _upkeep(
         "compaction removes tombstones before delete.retention.ms is over",
         ("S4",),
-        _drops_tombstones_at_once,
+        _compact_batch_that_drops_tombstones_at_once,
         ancestor="KAFKA-4545",
     ),
     "upkeep-once": _upkeep(
         "a broker looks for silent producers only once",
         ("L11",),
-        _expires_producers_once,
+        _bug_that_expires_producers_once,
     ),
     "share-snapshot-partial": with_groups(
         "a snapshot of share state contains only the latest change",
         ("G11", "G13", "G14"),
-        _snapshots_only_last_share_update,
+        _update_or_snapshot_record_that_snapshots_only_last_share_update,
         ancestor="KIP-932",
         protocol="share",
     ),

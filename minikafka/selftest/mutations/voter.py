@@ -23,7 +23,7 @@ from minikafka.selftest.mutations.quorum import SNAPSHOTS
 
 
 @replacing(LeaderDuties, "_commit")
-def _keeps_leading_after_removal(self: Any, now_ms: int) -> None:
+def _commit_that_keeps_leading_after_removal(self: Any, now_ms: int) -> None:
     tracker = self.leadership.tracker
     tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
     watermark = tracker.high_watermark(self.log.high_watermark)
@@ -32,19 +32,19 @@ def _keeps_leading_after_removal(self: Any, now_ms: int) -> None:
 
 
 @replacing(LogKeeper, "_append_as_follower")
-def _ignores_fetched_voter_records(self: Any, batches: Any) -> None:
+def _append_as_follower_that_ignores_fetched_voter_records(self: Any, batches: Any) -> None:
     self.log.append_as_follower(batches)
     self.log.flush()
 
 
 @replacing(SnapshotStore, "write")
-def _publishes_unflushed_snapshots(self: Any, snapshot: Any, data: bytes) -> None:
+def _write_that_publishes_unflushed_snapshots(self: Any, snapshot: Any, data: bytes) -> None:
     if snapshot not in self._ids:
         self._storage.append(self._name(snapshot), data)
         insort(self._ids, snapshot)
 
 
-def _removes_two_voters_at_once() -> list[Patch]:
+def _bug_that_removes_two_voters_at_once() -> list[Patch]:
     from minikafka.core.quorum.voter_changes import remove_voter as real
 
     def check_change(
@@ -63,7 +63,7 @@ def _removes_two_voters_at_once() -> list[Patch]:
     ]
 
 
-def _uses_only_committed_voter_set() -> list[Patch]:
+def _bug_that_uses_only_committed_voter_set() -> list[Patch]:
     def voter_set(self: Any) -> Any:
         return self.history.voters_before(max(0, self.log.high_watermark))
 
@@ -84,19 +84,19 @@ VOTER_MUTATIONS: dict[str, Mutation] = {
     "removed-leader": _changing(
         "a leader that has removed its own vote continues to lead",
         ("K16",),
-        _keeps_leading_after_removal,
+        _commit_that_keeps_leading_after_removal,
         ancestor="KIP-853",
     ),
     "voters-passed-over": _changing(
         "a follower uses new voters only after its next start",
         ("K17", "K13"),
-        _ignores_fetched_voter_records,
+        _append_as_follower_that_ignores_fetched_voter_records,
         ancestor="KIP-853",
     ),
     "snapshot-unflushed": Mutation(
         "a snapshot gets its final name before it is durable",
         ("K14",),
-        _publishes_unflushed_snapshots,
+        _write_that_publishes_unflushed_snapshots,
         ("power_loss",),
         ancestor="KIP-630",
         config=SNAPSHOTS,
@@ -104,13 +104,13 @@ VOTER_MUTATIONS: dict[str, Mutation] = {
     "two-votes": _changing(
         "two voters change at the same time",
         ("K13",),
-        _removes_two_voters_at_once,
+        _bug_that_removes_two_voters_at_once,
         ancestor="Ongaro's thesis, 4.1",
     ),
     "committed-voters": _changing(
         "new voters count only when they are committed",
         ("K17", "K6", "R13"),
-        _uses_only_committed_voter_set,
+        _bug_that_uses_only_committed_voter_set,
         ancestor="KIP-853",
     ),
     "voters-outlive-truncation": _changing(

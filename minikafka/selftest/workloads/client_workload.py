@@ -43,7 +43,7 @@ WATCH_S = 0.5
 """Seconds that the watcher waits between two requests for end offsets."""
 
 
-async def read_by_rack(
+async def fetch_from_preferred_replicas(
     simulation: Simulation, partitions: list[tuple[str, int]], rack: str
 ) -> None:
     """Read all partitions until cancelled, each from the replica that its leader names."""
@@ -123,7 +123,7 @@ class ClientWorkload:
             self._simulation.host(name).spawn(self._consume(name), name=name)
         )
 
-    def add_watcher(self, name: str) -> None:
+    def add_end_offset_poller(self, name: str) -> None:
         """Start a client that repeatedly requests the latest offset of each partition."""
         self._consumers.append(
             self._simulation.host(name).spawn(self._poll_end_offsets(name), name=name)
@@ -131,7 +131,7 @@ class ClientWorkload:
 
     def add_rack_reader(self, rack: str) -> None:
         """Start a consumer that fetches from replicas in its rack if possible."""
-        work = read_by_rack(self._simulation, self._partitions, rack)
+        work = fetch_from_preferred_replicas(self._simulation, self._partitions, rack)
         name = f"rack-{rack}"
         self._consumers.append(self._simulation.host(name).spawn(work, name=name))
 
@@ -217,7 +217,7 @@ class ClientWorkload:
             )
             await _start_with_retries(consumer)
             try:
-                await self._read(consumer, name)
+                await self._poll_records(consumer, name)
             finally:
                 await close_consumer(consumer)
             self._simulation.note(f"{name} does not fetch any more")
@@ -235,7 +235,7 @@ class ClientWorkload:
             **options,
         )
 
-    async def _read(self, consumer: Any, name: str) -> None:
+    async def _poll_records(self, consumer: Any, name: str) -> None:
         """Read all partitions from their beginnings, until the fetcher has ended.
 
         aiokafka 0.14 does not report the end of its fetcher. The fetcher ends with a KeyError
@@ -268,7 +268,7 @@ class ClientWorkload:
             while True:
                 try:
                     await consumer.end_offsets(partitions)
-                except (KafkaError, KeyError):  # as in `_read`
+                except (KafkaError, KeyError):  # as in `_poll_records`
                     await asyncio.sleep(WATCH_S)
                     continue
                 self._simulation.operations += 1

@@ -29,7 +29,7 @@ from minikafka.core.base.ids import TopicPartition, short_id
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.wire.shapes import by_topic
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.workloads.heartbeats import Heartbeats, wait_cancelled
+from minikafka.selftest.workloads.heartbeats import Heartbeats, await_cancelled_heartbeats
 from minikafka.selftest.workloads.member_views import MemberViews
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
@@ -274,7 +274,7 @@ class ConsumerProtocolClient(GroupClient):
             heartbeat_task.cancel()
             self._views.release_all(self._name)
             await self._cluster.close()
-        if not await wait_cancelled(heartbeat_task):
+        if not await await_cancelled_heartbeats(heartbeat_task):
             await self._leave()
         await self._link.forget()
 

@@ -84,14 +84,14 @@ class Heartbeats:
             return
 
 
-async def wait_cancelled(beating: asyncio.Task[None]) -> bool:
+async def await_cancelled_heartbeats(heartbeat_task: asyncio.Task[None]) -> bool:
     """Wait for the end of cancelled heartbeats; return True if they had ended before.
 
     Raises:
         Exception: the error that ended them.
     """
     try:
-        await beating
+        await heartbeat_task
     except asyncio.CancelledError:
         return False
     return True

@@ -25,7 +25,7 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.consumer_member import GroupClient
-from minikafka.selftest.workloads.heartbeats import wait_cancelled
+from minikafka.selftest.workloads.heartbeats import await_cancelled_heartbeats
 
 _WAIT_MS = 400
 _RECORDS = 50
@@ -82,7 +82,7 @@ class ShareGroupClient(GroupClient):
             await self._poll_loop(heartbeat_task)
         finally:
             heartbeat_task.cancel()
-        await wait_cancelled(heartbeat_task)
+        await await_cancelled_heartbeats(heartbeat_task)
         await self._leave()
         await self._cluster.close()
         await self._link.forget()
@@ -174,7 +174,7 @@ class ShareGroupClient(GroupClient):
         session = self._sessions.setdefault(leader, _Session(leader, ()))
         acquired = await self._fetch(session, wanted[leader])
         if acquired:
-            await self._process(acquired, session)
+            await self._process_records(acquired, session)
         if session.pending and self._draws.random() < 0.5:
             await self._acknowledge(session)
 
@@ -213,28 +213,28 @@ class ShareGroupClient(GroupClient):
                     acquired += [(topic_partition, offset) for offset in offsets]
         return acquired
 
-    async def _process(
-        self, acquired: list[tuple[TopicPartition, int]], session: _Session
+    async def _process_records(
+        self, acquired_records: list[tuple[TopicPartition, int]], session: _Session
     ) -> None:
         """Sometimes wait or renew the locks, then choose an acknowledgement for each record."""
         self._groups.simulation.operations += 1
         if not self._groups.is_ending and self._draws.random() < _DAWDLES:
             await asyncio.sleep(self._draws.uniform(0, _DAWDLE_S))
         if not self._groups.is_ending and self._draws.random() < _RENEWS:
-            await self._renew_locks(acquired, session)
-        for topic_partition, offset in acquired:
+            await self._renew_locks(acquired_records, session)
+        for topic_partition, offset in acquired_records:
             kind = self._draw_acknowledge_type()
             if kind is not None:
                 session.pending.setdefault(topic_partition, []).append((offset, kind))
 
     async def _renew_locks(
-        self, acquired: list[tuple[TopicPartition, int]], session: _Session
+        self, acquired_records: list[tuple[TopicPartition, int]], session: _Session
     ) -> None:
         """Hold records for longer than a lock lasts (KIP-1222)."""
         for _ in range(self._draws.randint(1, _RENEWALS_MAX)):
             pending = session.pending
             session.pending = {}
-            for topic_partition, offset in acquired:
+            for topic_partition, offset in acquired_records:
                 session.pending.setdefault(topic_partition, []).append((offset, RENEW))
             shape = {**self._build_session_fields(session, ()), "is_renew_ack": True}
             session.pending = pending

@@ -106,9 +106,9 @@ class TransactionWorkload:
         count = self.plan.partitions
         return [TopicPartition(topic, p) for topic in (LEDGER, APPLIED) for p in range(count)]
 
-    def input_partitions_of(self, number: int) -> list[TopicPartition]:
+    def input_partitions_of(self, application_index: int) -> list[TopicPartition]:
         """Return the partitions that one applier reads. No other applier reads them."""
-        return self._inputs[number :: max(1, self.plan.appliers)]
+        return self._inputs[application_index :: max(1, self.plan.appliers)]
 
     # --- start, stop and convergence ---------------------------------------------------------
 
@@ -119,9 +119,11 @@ class TransactionWorkload:
         for number in range(self._plan.writers):
             self._start_application(Writer(self, f"{APPLICATION_HOST}w{number}"))
         for number in range(self._plan.own_writers):
-            self._start_application(OwnWriter(self, f"{APPLICATION_HOST}o{number}"))
+            self._start_application(RawProtocolWriter(self, f"{APPLICATION_HOST}o{number}"))
         for number in range(self._plan.appliers):
-            self._start_application(Applier(self, f"{APPLICATION_HOST}a{number}", number))
+            self._start_application(
+                ExactlyOnceProcessor(self, f"{APPLICATION_HOST}a{number}", number)
+            )
         host = self.simulation.host("read-committed")
         self._reader = host.spawn(self._read_committed(), name="read-committed")
 
@@ -179,7 +181,7 @@ class TransactionWorkload:
     def _describe_lag(self) -> str | None:
         if not self.plan.appliers:
             return None
-        applied = self._applied_offsets()
+        applied = self._processed_input_offsets()
         for topic_partition in self._inputs:
             partition = self.simulation.invariants.model.leader_replica(topic_partition)
             if partition is None:
@@ -213,7 +215,7 @@ class TransactionWorkload:
         text = self.ledger.check_final_logs(self._output_logs())
         if text is not None:
             return "atomicity", text
-        applied = self._applied_offsets()
+        applied = self._processed_input_offsets()
         for topic_partition in self._inputs if self._plan.appliers else ():
             partition = self.simulation.invariants.model.leader_replica(topic_partition)
             assert partition is not None
@@ -226,7 +228,7 @@ class TransactionWorkload:
                 )
         return None
 
-    def _applied_offsets(self) -> dict[TopicPartition, list[int]]:
+    def _processed_input_offsets(self) -> dict[TopicPartition, list[int]]:
         """Return the applied offsets of each input partition, in the order of the output."""
         offsets: dict[TopicPartition, list[int]] = {}
         for log in self._output_logs():
@@ -381,7 +383,7 @@ class _Application:
         self._work.simulation.operations += 1
 
 
-def _draw_values(attempt: Attempt, part: int, draws: Random) -> list[bytes]:
+def _draw_record_values(attempt: Attempt, part: int, draws: Random) -> list[bytes]:
     count = draws.choice((1, 1, 2, 5))
     return [f"{attempt.name}:{part}:{number}".encode() for number in range(count)]
 
@@ -399,7 +401,7 @@ class Writer(_Application):
             for part in range(draws.choice((1, 1, 2, 3))):
                 records = [
                     (LEDGER, draws.randrange(self._work.plan.partitions), value)
-                    for value in _draw_values(attempt, part, draws)
+                    for value in _draw_record_values(attempt, part, draws)
                 ]
                 await self._send(producer, attempt, records)
                 dawdles = draws.random() < _DAWDLES
@@ -407,7 +409,7 @@ class Writer(_Application):
             await self._end_transaction(producer, attempt, commits=draws.random() >= _ABORTS)
 
 
-class Applier(_Application):
+class ExactlyOnceProcessor(_Application):
     """An application that reads some partitions and processes each record exactly once."""
 
     def __init__(self, work: TransactionWorkload, name: str, number: int) -> None:
@@ -471,7 +473,7 @@ class Applier(_Application):
         await self._end_transaction(producer, attempt, commits=True)
 
 
-class OwnWriter(_Application):
+class RawProtocolWriter(_Application):
     """A writer for both transaction versions.
 
     It repeats and delays requests, as a network may do.
@@ -521,7 +523,7 @@ class OwnWriter(_Application):
         self, producer: OwnProducer, attempt: Attempt, part: int, draws: Random
     ) -> Sent:
         topic_partition = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
-        values = _draw_values(attempt, part, draws)
+        values = _draw_record_values(attempt, part, draws)
         for value in values:
             self._work.ledger.record_send(attempt, value, topic_partition)
         return producer.next_batch(topic_partition, values)

@@ -1,7 +1,7 @@
 """Clients of a trial whose data expires, to test retention, compaction and expiry.
 
 They write to topics of their own with short retention times, leave a group, keep a transaction
-open for long, and delete records while a topic is compacted. `watch_upkeep` and
+open for long, and delete records while a topic is compacted. `check_retention_and_expiry_periodically` and
 `describe_unexpired_data` check what the brokers remove and keep.
 """
 
@@ -181,7 +181,7 @@ class UpkeepWorkload:
             self._simulation.note(f"{_GROUP} ends: {error!r}")
 
 
-async def watch_upkeep(simulation: Simulation) -> None:
+async def check_retention_and_expiry_periodically(simulation: Simulation) -> None:
     """Check rules S5 and P8 every `POLL_S` seconds. Cancellation: ends the checks."""
     seen: dict[tuple[int, str], tuple[int, LogView]] = {}
     while True:
@@ -197,13 +197,13 @@ async def watch_upkeep(simulation: Simulation) -> None:
                 key = broker, log.name
                 epoch, before = seen.get(key, (-1, None))
                 if before is not None and before.log is log and epoch == leader.leader_epoch:
-                    simulation.invariants.run("upkept", _maintenance_event(node, before))
+                    simulation.invariants.run("upkept", _build_maintenance_event(node, before))
                 now[key] = leader.leader_epoch, LogView.of(log)
         seen = now
         await simulation.sleep(POLL_S)
 
 
-def _maintenance_event(node: Broker, before: LogView) -> MaintenanceEvent:
+def _build_maintenance_event(node: Broker, before: LogView) -> MaintenanceEvent:
     expiration_ms = node.image.broker_config().producer_id_expiration_ms
     return MaintenanceEvent(node.node_id, before, node.clock.wall_ms(), expiration_ms)
 

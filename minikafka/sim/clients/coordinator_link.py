@@ -65,14 +65,14 @@ class CoordinatorLink:
             await self.forget(connection)
             raise
 
-    async def forget(self, lost: ClientConnection | None = None) -> None:
+    async def forget(self, lost_connection: ClientConnection | None = None) -> None:
         """Close the connection, so that the next request finds the coordinator again.
 
         Args:
-            lost: close the connection only if it is this one; None closes it in any case.
+            lost_connection: close the connection only if it is this one; None closes it in any case.
         """
         known = self._connection
-        if known is not None and lost in (None, known):
+        if known is not None and lost_connection in (None, known):
             self._connection = None
             await known.close()
 

@@ -212,7 +212,7 @@ class OwnProducer:
             "generation_id": generation,
             "member_id": member,
             "group_instance_id": None,
-            "topics": [_offset_commit_topic(partition, offset)],
+            "topics": [_build_offset_commit_topic(partition, offset)],
         }
         await self._call_coordinator(
             ApiKey.TXN_OFFSET_COMMIT, shape, _partition_error_code, self._groups
@@ -227,7 +227,7 @@ class OwnProducer:
             "generation_id_or_member_epoch": -1,
             "member_id": "",
             "group_instance_id": None,
-            "topics": [_offset_commit_topic(partition, offset)],
+            "topics": [_build_offset_commit_topic(partition, offset)],
         }
         await self._call_coordinator(
             ApiKey.OFFSET_COMMIT, shape, _partition_error_code, self._groups, 8
@@ -248,10 +248,10 @@ class OwnProducer:
             self._sequences.clear()
         return asked
 
-    async def resend_end_txn(self, asked: Shape) -> ErrorCode:
+    async def resend_end_txn(self, end_txn_request: Shape) -> ErrorCode:
         """Send an old EndTxn request again, as a slow network may do; return the error code."""
         answer = await self._link.ask(
-            ApiKey.END_TXN, asked, self._max_api_version(ApiKey.END_TXN)
+            ApiKey.END_TXN, end_txn_request, self._max_api_version(ApiKey.END_TXN)
         )
         return ErrorCode(int(answer.error_code))
 
@@ -354,7 +354,7 @@ def _partition_error_code(answer: Any) -> int:
     return int(answer.topics[0].partitions[0].error_code)
 
 
-def _offset_commit_topic(partition: TopicPartition, offset: int) -> Shape:
+def _build_offset_commit_topic(partition: TopicPartition, offset: int) -> Shape:
     return {
         "name": partition.topic,
         "partitions": [

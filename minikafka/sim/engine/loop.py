@@ -136,13 +136,13 @@ class SimLoop(base_events.BaseEventLoop):
         """Return `wall_ns` in whole milliseconds, for the timestamp of a record."""
         return self.wall_ns() // 1_000_000
 
-    def spend(self, ns: int) -> None:
-        """Let the running callback last `ns`, during which its host runs nothing else.
+    def spend(self, duration_ns: int) -> None:
+        """Let the running callback last `duration_ns`, during which its host runs nothing else.
 
-        The host's clock advances by `ns`, and data that the callback sends afterwards leaves
+        The host's clock advances by `duration_ns`, and data that the callback sends afterwards leaves
         later.
         """
-        self.lag_ns += ns
+        self.lag_ns += duration_ns
         self.stall(self.current, self.now_ns + self.lag_ns)
 
     def stall(self, incarnation: Incarnation, until_ns: int) -> None:
@@ -150,11 +150,11 @@ class SimLoop(base_events.BaseEventLoop):
         incarnation.stalled_until_ns = until_ns
         self._disturbed = True
         if until_ns > self.now_ns:
-            self.at_ns(until_ns, self._unstall, incarnation)
+            self.at_ns(until_ns, self._resume_stalled_process, incarnation)
         else:
-            self._unstall(incarnation)
+            self._resume_stalled_process(incarnation)
 
-    def _unstall(self, incarnation: Incarnation) -> None:
+    def _resume_stalled_process(self, incarnation: Incarnation) -> None:
         due = incarnation.stalled_until_ns <= self.now_ns
         if due and incarnation.runq and not incarnation.queued and incarnation.alive:
             incarnation.queued = True

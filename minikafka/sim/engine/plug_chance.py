@@ -29,8 +29,8 @@ _GLOBAL_FUNCTIONS = (
 def plug_chance(loop: SimLoop, patches: Patches) -> None:
     """Let every random source of Python return values drawn from the run's seed."""
     entropy = SeededRandom(loop.seed, "entropy")
-    _plug_entropy(patches, entropy)
-    _plug_generators(loop, patches, entropy)
+    _patch_os_entropy(patches, entropy)
+    _patch_random_generators(loop, patches, entropy)
     replacements: dict[Any, Any] = {}
     for name in _GLOBAL_FUNCTIONS:
         real = getattr(random, name)
@@ -42,18 +42,18 @@ def plug_chance(loop: SimLoop, patches: Patches) -> None:
 
 
 def _wrap_with_leak_check(
-    what: str, real: Callable[..., Any], patches: Patches
+    function_name: str, original: Callable[..., Any], patches: Patches
 ) -> Callable[..., Any]:
     def call(*args: Any, **kw: Any) -> Any:
-        patches.guard(what, sys._getframe(1))
-        return real(*args, **kw)
+        patches.guard(function_name, sys._getframe(1))
+        return original(*args, **kw)
 
     return call
 
 
-def _plug_entropy(patches: Patches, entropy: random.Random) -> None:
+def _patch_os_entropy(patches: Patches, entropy: random.Random) -> None:
     def urandom(count: int) -> bytes:
-        patches.guard_caller("os.urandom()")
+        patches.raise_if_caller_forbidden("os.urandom()")
         return entropy.randbytes(count)
 
     patches.replace_everywhere({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
@@ -65,13 +65,13 @@ def _plug_entropy(patches: Patches, entropy: random.Random) -> None:
     patches.set(uuid, "getnode", lambda: 0x02_00_00_00_00_01)
 
 
-def _plug_generators(loop: SimLoop, patches: Patches, entropy: random.Random) -> None:
+def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Random) -> None:
     """Seed the global generator, those made at import time, and those made without a seed."""
     real_seed = random.Random.seed
 
     def seed(self: random.Random, a: Any = None, version: int = 2) -> None:
         if a is None:
-            patches.guard_caller("random.Random() without a seed")
+            patches.raise_if_caller_forbidden("random.Random() without a seed")
             a = entropy.getrandbits(64)
         if not hasattr(self, "gauss_next") and not _is_importing():  # called by `__init__`
             vars(self)[_OF_A_RUN] = True

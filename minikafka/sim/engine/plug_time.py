@@ -35,9 +35,9 @@ _KEPT = (
 def plug_time(loop: SimLoop, patches: Patches) -> None:
     """Make every clock of Python virtual, and a blocking sleep an error."""
 
-    def make_guarded_clock(name: str, virtual: Callable[[], Any]) -> Callable[[], Any]:
+    def make_guarded_clock(name: str, virtual_clock: Callable[[], Any]) -> Callable[[], Any]:
         what = f"time.{name}()"
-        read = _virtual_then_real_clock(patches, name, virtual)
+        read = _virtual_then_real_clock(patches, name, virtual_clock)
         allowed = patches.allowed
         frame_of = sys._getframe
 
@@ -78,10 +78,10 @@ def plug_time(loop: SimLoop, patches: Patches) -> None:
 
 
 def _virtual_then_real_clock(
-    patches: Patches, name: str, virtual: Callable[[], Any]
+    patches: Patches, name: str, virtual_clock: Callable[[], Any]
 ) -> Callable[[], Any]:
-    """Return a clock that calls `virtual` during the run, and `time.<name>` afterwards."""
-    read = virtual
+    """Return a clock that calls `virtual_clock` during the run, and `time.<name>` afterwards."""
+    read = virtual_clock
 
     def read_real_clock() -> Any:
         # Look the function up by name, because a later run replaces it.
@@ -103,12 +103,12 @@ def _calendar_replacements(
 ) -> dict[Any, Any]:
     """Return replacements for the functions of `time` that default to the current time."""
 
-    def default_to_virtual_time(real: Callable[[Any], Any]) -> Callable[..., Any]:
+    def default_to_virtual_time(original: Callable[[Any], Any]) -> Callable[..., Any]:
         def convert_time(seconds: float | None = None) -> Any:
             if seconds is None:
                 patches.guard("the wall clock", sys._getframe(1))
                 seconds = wall_ns() / NS
-            return real(seconds)
+            return original(seconds)
 
         return convert_time
 
@@ -143,7 +143,7 @@ def _calendar_replacements(
     }
 
 
-class _AlsoReal(type):
+class _AcceptsRealTypeMeta(type):
     """A metaclass that makes values of the real type count as instances of its replacement."""
 
     real: type
@@ -158,7 +158,7 @@ class _AlsoReal(type):
 def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple[type, type]:
     """Return replacements for `datetime.datetime` and `datetime.date`."""
 
-    class SimDatetime(datetime.datetime, metaclass=_AlsoReal):
+    class SimDatetime(datetime.datetime, metaclass=_AcceptsRealTypeMeta):
         real = datetime.datetime
 
         @classmethod
@@ -177,7 +177,7 @@ def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple
             patches.guard("datetime.today()", sys._getframe(1))
             return cls.fromtimestamp(wall_ns() / NS)
 
-    class SimDate(datetime.date, metaclass=_AlsoReal):
+    class SimDate(datetime.date, metaclass=_AcceptsRealTypeMeta):
         real = datetime.date
 
         @classmethod

@@ -81,23 +81,25 @@ class Patches:
             if getattr(module, "__name__", "") not in but:
                 self.set(module, name, new)
 
-    def guard(self, what: str, frame: FrameType) -> None:
-        """Raise `Leak` if the line that called `what` belongs to a forbidden package."""
+    def guard(self, function_name: str, frame: FrameType) -> None:
+        """Raise `Leak` if the line that called `function_name` belongs to a forbidden package."""
         module = frame.f_globals.get("__name__", "")
         if module not in self.allowed and not self.over:
             if f"{module}.".startswith(self._forbidden):
-                self.raise_leak(what, frame)
+                self.raise_leak(function_name, frame)
             self.allowed.add(module)
 
-    def guard_caller(self, what: str) -> None:
+    def raise_if_caller_forbidden(self, function_name: str) -> None:
         """Do the same as `guard` for the nearest caller outside of the standard library."""
-        self.guard(what, _first_user_frame(sys._getframe(1)))
+        self.guard(function_name, _first_user_frame(sys._getframe(1)))
 
-    def raise_leak(self, what: str, frame: FrameType | None = None) -> None:
+    def raise_leak(self, function_name: str, frame: FrameType | None = None) -> None:
         """Raise `Leak`, and end the run even if the exception is caught."""
         line = _first_user_frame(sys._getframe(1) if frame is None else frame)
         where = f"{line.f_code.co_filename}:{line.f_lineno}"
-        leak = Leak(f"{what} inside a simulated run, at {where} in {line.f_code.co_qualname}")
+        leak = Leak(
+            f"{function_name} inside a simulated run, at {where} in {line.f_code.co_qualname}"
+        )
         self._loop.fail(leak)
         raise leak
 
@@ -132,11 +134,11 @@ class LoadedModules:
         return imported if complete else list(sys.modules.values())
 
 
-_Site = tuple[Any, str, int]
-_found: dict[tuple[int, ...], tuple[LoadedModules, list[_Site]]] = {}
+_ModuleAttribute = tuple[Any, str, int]
+_found: dict[tuple[int, ...], tuple[LoadedModules, list[_ModuleAttribute]]] = {}
 
 
-def _find_references_cached(asked: Collection[int]) -> list[_Site]:
+def _find_references_cached(asked: Collection[int]) -> list[_ModuleAttribute]:
     """Return the module attributes that refer to objects with these ids: (module, name, id).
 
     Searches only the modules that were imported since the last call.
@@ -152,7 +154,7 @@ def _find_references_cached(asked: Collection[int]) -> list[_Site]:
     return sites
 
 
-def _find_references(asked: Collection[int], modules: list[Any]) -> list[_Site]:
+def _find_references(asked: Collection[int], modules: list[Any]) -> list[_ModuleAttribute]:
     return [
         (module, name, id(value))
         for module in modules
@@ -173,7 +175,7 @@ def _first_user_frame(frame: FrameType) -> FrameType:
 
 
 @contextlib.contextmanager
-def apply_plugs(
+def apply_library_patches(
     loop: SimLoop, plugs: Sequence[Plug], forbidden: Sequence[str] = ()
 ) -> Iterator[None]:
     """Apply all plugs during the block."""

@@ -124,14 +124,16 @@ class SimNetwork:
             self.hosts[name].endpoint if name in self.hosts else name for name in names
         )
 
-    def _host_names(self, given: Names) -> list[str]:
+    def _host_names(self, endpoints: Names) -> list[str]:
         """Return the names of hosts, sorted. A scenario may create the hosts of clients later.
 
         Raises:
             ValueError: there is no broker with a given id.
         """
         several = (
-            given if isinstance(given, Iterable) and not isinstance(given, str) else [given]
+            endpoints
+            if isinstance(endpoints, Iterable) and not isinstance(endpoints, str)
+            else [endpoints]
         )
         names = {host_name(endpoint): endpoint for endpoint in several}
         for name, endpoint in names.items():
@@ -400,9 +402,9 @@ class SimNetwork:
         at_ns = self.arrival_ns((source, target), 0, self.loop.monotonic_ns())
         self.loop.at_ns(at_ns, action, *args)
 
-    def split(self, count: int) -> int:
-        """Draw the size of the first piece of `count` bytes, less than `count`."""
-        return int(self.random() * count)
+    def split(self, byte_count: int) -> int:
+        """Draw the size of the first piece of `byte_count` bytes, less than `byte_count`."""
+        return int(self.random() * byte_count)
 
     # --- connecting --------------------------------------------------------------------------
 
@@ -420,7 +422,7 @@ class SimNetwork:
         if target is None:
             raise OSError(errno.EHOSTUNREACH, f"no simulated host {ip}")
         self._connections += 1
-        attempt = _Attempt(self, self._connections, source, target, port)
+        attempt = _ConnectAttempt(self, self._connections, source, target, port)
         self.record("syn", f"{attempt.number} {source.host.name} {target.name} {port}")
         attempt.send()
         transport: SimTransport = await attempt.future
@@ -432,16 +434,18 @@ class SimNetwork:
         server = None if refused else host.incarnation.listeners.get(port)
         return server if server is not None and server.is_serving() else None
 
-    def join(self, number: int, port: int, ends: tuple[SimTransport, SimTransport]) -> None:
+    def join(
+        self, connection_id: int, port: int, ends: tuple[SimTransport, SimTransport]
+    ) -> None:
         """Add a connection."""
         for tap in self.connection_taps:
-            tap(number, port)
+            tap(connection_id, port)
         one, other = ends
         one.pipe, other.pipe = Pipe(self, one, other), Pipe(self, other, one)
-        self._ends[number] = ends
+        self._ends[connection_id] = ends
 
 
-class _Attempt:
+class _ConnectAttempt:
     """A connection attempt: SYN, then SYN-ACK or RST, with retries after 1, 2, 4 ... s."""
 
     def __init__(
@@ -522,11 +526,11 @@ class _Attempt:
         if not self.future.done():
             self.future.set_exception(error)
 
-    def _on_connected(self, near: SimTransport) -> None:
+    def _on_connected(self, client_transport: SimTransport) -> None:
         if self.future.done():
-            near.abort()  # the caller was cancelled
+            client_transport.abort()  # the caller was cancelled
         else:
-            self.future.set_result(near)
+            self.future.set_result(client_transport)
 
 
 def _directed_links(

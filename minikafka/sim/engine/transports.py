@@ -49,7 +49,7 @@ WINDOW_BYTES = 256 * 1024
 """The most bytes that can be sent and not yet read by the application at the other end."""
 
 
-def reset_error() -> ConnectionResetError:
+def build_connection_reset_error() -> ConnectionResetError:
     """Return the error that an application gets for an RST."""
     return ConnectionResetError(errno.ECONNRESET, "Connection reset by peer")
 
@@ -98,16 +98,16 @@ class Pipe:
         self._retrying_since: int | None = None
         self._attempt = 0
 
-    def send(self, kind: str, data: bytes = b"") -> None:
+    def send(self, segment_kind: str, data: bytes = b"") -> None:
         """Send a segment."""
         if self._network.drop_idle_ns:
             self.drop_if_idle()
         self.room -= len(data)
-        self._sent = number = self._sent + 1
+        self._sent = sequence_number = self._sent + 1
         if self._held or self._there in self._cuts or not self._target_host.powered:
-            self._hold_for_retransmission(number, kind, data)
+            self._hold_for_retransmission(sequence_number, segment_kind, data)
         else:
-            self._transmit(number, kind, data)
+            self._transmit(sequence_number, segment_kind, data)
 
     def drop_all_segments(self) -> None:
         """Lose all segments of this connection from now on, in both directions."""
@@ -129,7 +129,7 @@ class Pipe:
         brokers = [isinstance(endpoint, int) for endpoint in network.endpoints(self._there)]
         return idle_ns > network.drop_idle_ns and sum(brokers) == 1
 
-    def _transmit(self, number: int, kind: str, data: bytes) -> None:
+    def _transmit(self, sequence_number: int, segment_kind: str, data: bytes) -> None:
         network = self._network
         loop = network.loop
         start_ns = loop.now_ns + loop.lag_ns
@@ -137,28 +137,30 @@ class Pipe:
         if at_ns < self._last_ns:
             at_ns = self._last_ns
         self._last_ns = at_ns
-        loop.at_ns(at_ns, self._on_segment_arrival, number, kind, data)
+        loop.at_ns(at_ns, self._on_segment_arrival, sequence_number, segment_kind, data)
 
-    def _on_segment_arrival(self, number: int, kind: str, data: bytes) -> None:
+    def _on_segment_arrival(self, sequence_number: int, segment_kind: str, data: bytes) -> None:
         cuts = self._cuts
         target = self.target
         if self._there in cuts or not self._target_host.powered:
-            self._hold_for_retransmission(number, kind, data)  # lost in transit
+            self._hold_for_retransmission(
+                sequence_number, segment_kind, data
+            )  # lost in transit
             return
-        if number != self._due:
+        if sequence_number != self._due:
             # An earlier segment was lost. The target keeps this segment until the
             # retransmission arrives.
-            self._early[number] = (kind, data)
+            self._early[sequence_number] = (segment_kind, data)
             return
-        self._due = number + 1
+        self._due = sequence_number + 1
         if target.gone:
-            if kind == DATA and not self.source.gone:
+            if segment_kind == DATA and not self.source.gone:
                 # The target's kernel has dropped the connection.
                 self._network.after_delay(*self._back, self.source.receive, RST, b"")
             return
         if self._back in cuts:
             self._retry_later()  # the acknowledgement is lost
-        target.receive(kind, data)
+        target.receive(segment_kind, data)
         if self._early:
             following = self._early.pop(self._due, None)
             if following is not None:
@@ -185,10 +187,12 @@ class Pipe:
     def _is_blocked(self) -> bool:
         return self._there in self._cuts or not self._target_host.powered
 
-    def _hold_for_retransmission(self, number: int, kind: str, data: bytes) -> None:
+    def _hold_for_retransmission(
+        self, sequence_number: int, segment_kind: str, data: bytes
+    ) -> None:
         # Sort by number: a segment that was in transit during the cut is held after later
         # segments that were never sent.
-        insort(self._held, (number, kind, data))
+        insort(self._held, (sequence_number, segment_kind, data))
         self._retry_later()
 
     def _retry_later(self) -> None:
@@ -213,18 +217,18 @@ class Pipe:
             if loop.now_ns - since < USER_TIMEOUT_S * NS:
                 self._schedule_retransmission()
                 if not self._is_blocked():
-                    self._transmit_held()
+                    self._transmit_held_segments()
             else:
                 self.source.fail(TimeoutError(errno.ETIMEDOUT, "Connection timed out"))
             return
         self._retrying_since = None
-        self._transmit_held()
+        self._transmit_held_segments()
         if self._credit:
             credit = self._credit
             self._credit = 0
             self._open_window(credit)
 
-    def _transmit_held(self) -> None:
+    def _transmit_held_segments(self) -> None:
         held = self._held
         self._held = []
         for segment in held:
@@ -264,7 +268,9 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         self._network = network
         self._protocol: Any = None
         self._buffered = self._tls = False
-        self._delivery = SimHandle(self._deliver, (), self._loop, context, incarnation)
+        self._delivery = SimHandle(
+            self._deliver_received_data, (), self._loop, context, incarnation
+        )
         self._opened = self._closing = self._lost = False
         self.unsent = bytearray()
         self._eof = self._fin_sent = self._eof_seen = False
@@ -286,7 +292,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if waiter is not None:
             self._call_soon(self._wake_waiter, waiter)
         if self._received:
-            self._call_soon(self._deliver)
+            self._call_soon(self._deliver_received_data)
         self._protocol.connection_made(self)
 
     @staticmethod
@@ -403,7 +409,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Continue reading, in a separate callback."""
         if not self._reading and not self._closing:
             self._reading = True
-            self._call_soon(self._deliver)
+            self._call_soon(self._deliver_received_data)
 
     def receive(self, kind: str, data: bytes) -> None:
         """Accept a segment that has arrived at this end's kernel."""
@@ -416,13 +422,13 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if self.incarnation.alive:
             self._loop.enqueue(self._delivery)
 
-    def _deliver(self) -> None:
+    def _deliver_received_data(self) -> None:
         received = self._received
         try:
             while received and self._opened and not self.gone and not self._lost:
                 if self._peer_reset and (self._closing or self._unsendable):
                     # A pending write detects the reset, even if the application does not read.
-                    self._reset(reset_error())
+                    self._reset(build_connection_reset_error())
                     return
                 if not self._reading or self._closing:
                     return
@@ -435,7 +441,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                         self.close()
                 else:
                     if not self._eof_seen:
-                        self._reset(reset_error())
+                        self._reset(build_connection_reset_error())
                     return
         except (SystemExit, KeyboardInterrupt):
             raise
@@ -566,6 +572,6 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._network.record("reset", self.label)
             self.set_fault_reason("it was reset by the network")
             if self._opened:
-                self._reset(reset_error())
+                self._reset(build_connection_reset_error())
             else:
                 self.gone = True

@@ -24,7 +24,7 @@ from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.plug_chance import plug_chance
 from minikafka.sim.engine.plug_time import plug_time
-from minikafka.sim.engine.plugs import Plug, apply_plugs
+from minikafka.sim.engine.plugs import Plug, apply_library_patches
 from minikafka.sim.engine.trace import TraceEvent
 
 if TYPE_CHECKING:
@@ -40,8 +40,8 @@ def plug_process(loop: SimLoop, patches: Patches) -> None:
     def connect(self: socket.socket, address: Any) -> None:
         patches.raise_leak(f"a real socket connected to {address!r}")
 
-    def make_leak_raiser(what: str) -> Callable[..., None]:
-        return lambda *_, **__: patches.raise_leak(what)
+    def make_leak_raiser(function_name: str) -> Callable[..., None]:
+        return lambda *_, **__: patches.raise_leak(function_name)
 
     patches.set(threading.Thread, "start", start)
     patches.set(_thread, "start_new_thread", make_leak_raiser("a thread started"))
@@ -121,7 +121,7 @@ def simulate(
     # A process that has disabled the collector exits soon, and needs no cleanup.
     collects = gc.isenabled()
     began = _perf_counter()
-    with apply_plugs(loop, plugs, forbidden):
+    with apply_library_patches(loop, plugs, forbidden):
         try:
             outcome.value = loop.run_until_complete(main())
         except Exception as error:  # noqa: BLE001 - the outcome carries it

@@ -42,13 +42,13 @@ def removed_newest_records(
 
 
 def lacks_any_offset(
-    forgotten: Iterable[Offset], batches: Sequence[Batch], start: Offset, end: Offset
+    required_offsets: Iterable[Offset], batches: Sequence[Batch], start: Offset, end: Offset
 ) -> bool:
-    """Return True if `batches` lack a record at one of the `forgotten` offsets.
+    """Return True if `batches` lack a record at one of the `required_offsets` offsets.
 
     The batches are a copy of the offsets from `start` to `end`, exclusive.
     """
-    passed = [offset for offset in forgotten if start <= offset < end]
+    passed = [offset for offset in required_offsets if start <= offset < end]
     if not passed:
         return False
     held = {record.offset for batch in batches for record in decode_records(batch)}

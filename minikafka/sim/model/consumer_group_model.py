@@ -55,7 +55,7 @@ _Member: TypeAlias = ConsumerMember | StreamsMember
 
 
 @dataclass
-class TrueGroup:
+class CommittedGroup:
     """A group according to the committed log.
 
     Attributes:
@@ -87,7 +87,7 @@ class SeenConsumer:
 
 
 @dataclass
-class SeenConsumers:
+class ConsumerGroupSnapshot:
     """A group after the coordinator's last step."""
 
     epoch: int
@@ -104,8 +104,8 @@ class ConsumerGroupModel:
     """
 
     def __init__(self) -> None:
-        self.truth: dict[str, TrueGroup] = {}
-        self.seen: dict[str, SeenConsumers] = {}
+        self.truth: dict[str, CommittedGroup] = {}
+        self.seen: dict[str, ConsumerGroupSnapshot] = {}
         self._joined: tuple[str, int] | None = None
 
     def has_member(self, group_id: str, member_id: str) -> bool:
@@ -120,7 +120,7 @@ class ConsumerGroupModel:
             return
         if record.value is None and record.group_id not in self.truth:
             return
-        group = self.truth.setdefault(record.group_id, TrueGroup())
+        group = self.truth.setdefault(record.group_id, CommittedGroup())
         if isinstance(record, (GroupEpoch, StreamsGroupEpoch)) and record.value is not None:
             group.epoch = record.value.epoch
         elif isinstance(record, (MemberMetadata, StreamsMemberMetadata)):
@@ -181,17 +181,17 @@ def modern_groups(table: GroupTable) -> tuple[Group, ...]:
     return (*table.consumers.values(), *table.streams.values())
 
 
-def tasks_of(assigned: AssignedTasks) -> TargetTasks:
+def tasks_of(assignment: AssignedTasks) -> TargetTasks:
     """Return the tasks of an assignment, without their epochs."""
-    return TargetTasks(frozenset(assigned.active), assigned.standby, assigned.warmup)
+    return TargetTasks(frozenset(assignment.active), assignment.standby, assignment.warmup)
 
 
 def _snapshot_group(
-    before: SeenConsumers | None,
+    before: ConsumerGroupSnapshot | None,
     group: Group,
     now_ms: int,
     joined: tuple[str, int] | None,
-) -> SeenConsumers:
+) -> ConsumerGroupSnapshot:
     former = {} if before is None else before.members
     members: dict[str, SeenConsumer] = {}
     for member_id, member in group.members.items():
@@ -208,7 +208,7 @@ def _snapshot_group(
             heard_ms = now_ms
         joined_ms = heard_ms if known is None else known.joined_ms
         members[member_id] = SeenConsumer(member, heard_ms, revoking_ms, joined_ms)
-    return SeenConsumers(group.epoch, members, partition_owners(group.members.values()))
+    return ConsumerGroupSnapshot(group.epoch, members, partition_owners(group.members.values()))
 
 
 def _is_revoking(member: _Member) -> bool:

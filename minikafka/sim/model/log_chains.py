@@ -71,13 +71,13 @@ def damaged_files(disk: DiskFiles) -> Iterator[str]:
                 yield name
 
 
-def _scan_valid_batches(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
+def _scan_valid_batches(segment_bytes: memoryview, end: Offset) -> tuple[Offset, bool]:
     """Return the end offset of a file's valid batches, and whether they fill the file."""
-    while rest:
-        size = PREFIX_BYTES + int.from_bytes(rest[8:PREFIX_BYTES], signed=True)
-        if not HEADER_BYTES <= size <= len(rest):
+    while segment_bytes:
+        size = PREFIX_BYTES + int.from_bytes(segment_bytes[8:PREFIX_BYTES], signed=True)
+        if not HEADER_BYTES <= size <= len(segment_bytes):
             return end, False
-        batch = Batch(rest[:size])
+        batch = Batch(segment_bytes[:size])
         try:
             check_crc(batch)
         except KafkaError:
@@ -85,7 +85,7 @@ def _scan_valid_batches(rest: memoryview, end: Offset) -> tuple[Offset, bool]:
         if batch.base_offset != end:
             return end, False
         end = batch.next_offset
-        rest = rest[size:]
+        segment_bytes = segment_bytes[size:]
     return end, True
 
 
@@ -213,15 +213,17 @@ class Chain:
             _make_entry(before, batch)[:fields]
         ]
 
-    def mark_compacted(self, start: Offset, end: Offset, left: Iterable[Offset]) -> None:
-        """Store that only the batches at `left` remain between `start` and `end`.
+    def mark_compacted(
+        self, start: Offset, end: Offset, remaining_offsets: Iterable[Offset]
+    ) -> None:
+        """Store that only the batches at `remaining_offsets` remain between `start` and `end`.
 
         The batches that compaction removed stay entries, because the log still represents them.
         """
         first = bisect_left(self._base_offsets, start)
         last = bisect_left(self._base_offsets, end)
         self._gone.update(dict.fromkeys(self._base_offsets[first:last]))
-        for offset in left:
+        for offset in remaining_offsets:
             self._gone.pop(offset, None)
 
     def uncompacted_offsets(self, start: Offset) -> list[Offset]:

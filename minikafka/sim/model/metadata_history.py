@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Recorded:
+class MetadataRecordEvent:
     """One committed metadata record.
 
     Attributes:
@@ -79,7 +79,7 @@ class MetadataHistory:
 
     def read(
         self, model: ClusterModel, broker: BrokerId, log: PartitionLog, image: MetadataImage
-    ) -> Iterator[Recorded]:
+    ) -> Iterator[MetadataRecordEvent]:
         """Yield the records that `broker` is the first to apply, up to its new `image`."""
         if self.image is None:
             self.image = MetadataImage.empty(image.static_config)
@@ -92,7 +92,7 @@ class MetadataHistory:
             self.image, _ = steps[-1].apply((), batch.next_offset, batch.epoch)
             self.after_batch[batch.next_offset] = self.image
             for index, record in enumerate(records):
-                recorded = Recorded(
+                recorded = MetadataRecordEvent(
                     model,
                     broker,
                     batch.base_offset + index,
@@ -104,45 +104,45 @@ class MetadataHistory:
                 self._index_record(recorded)
                 yield recorded
 
-    def _index_record(self, recorded: Recorded) -> None:
-        record = recorded.record
+    def _index_record(self, metadata_event: MetadataRecordEvent) -> None:
+        record = metadata_event.record
         if (
             isinstance(record, BrokerRegistered)
             and record.broker_epoch not in self.registrations
         ):
-            former = recorded.before.brokers.get(record.broker_id)
+            former = metadata_event.before.brokers.get(record.broker_id)
             epoch = None if former is None else former.broker_epoch
-            self.registrations[record.broker_epoch] = (epoch, recorded.after)
-        change = recorded.change()
-        if change is not None and isinstance(recorded.record, PartitionChanged):
+            self.registrations[record.broker_epoch] = (epoch, metadata_event.after)
+        change = metadata_event.change()
+        if change is not None and isinstance(metadata_event.record, PartitionChanged):
             key = (
-                recorded.record.topic_id,
-                recorded.record.partition,
-                recorded.record.partition_epoch,
+                metadata_event.record.topic_id,
+                metadata_event.record.partition,
+                metadata_event.record.partition_epoch,
             )
-            self.accepted[key] = (change[1], recorded.before)
+            self.accepted[key] = (change[1], metadata_event.before)
 
 
-def record_unclean_election(recorded: Recorded) -> None:
+def record_unclean_election(metadata_event: MetadataRecordEvent) -> None:
     """Store an unclean election, after which another history of the partition is valid.
 
     The model uses the record itself, because the next election may come before any broker has
     applied this one. The function also stores a smaller number of replicas: fewer failures can
     then lose a record.
     """
-    record = recorded.record
-    change = recorded.change()
+    record = metadata_event.record
+    change = metadata_event.change()
     if change is None or not isinstance(record, PartitionChanged):
         return
-    expected = recorded.model.find(record.topic_id, record.partition)
-    topic = recorded.before.topic_by_id(record.topic_id)
+    expected = metadata_event.model.find(record.topic_id, record.partition)
+    topic = metadata_event.before.topic_by_id(record.topic_id)
     if expected is None or topic is None:
         return
     _, old, new = change
     if len(new.replicas) < len(old.replicas):
         expected.cap_min_isr(len(new.replicas))
     chosen = (*old.isr, *old.elr, NO_LEADER)
-    allowed = recorded.after.topic_config(topic.name).unclean_leader_election_enable
+    allowed = metadata_event.after.topic_config(topic.name).unclean_leader_election_enable
     if allowed and new.leader not in chosen and new.recovering:
         expected.unclean_count += 1
         expected.unclean_epoch = expected.generation = new.leader_epoch

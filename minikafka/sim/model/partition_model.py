@@ -142,7 +142,11 @@ class PartitionModel:
             source: the log that the batch comes from: the leader's, or the replica's own log
                 before a crash. It may contain records that are not committed.
         """
-        if source is not None and self.is_given_up(batch.base_offset) and is_placeholder(batch):
+        if (
+            source is not None
+            and self.is_offset_abandoned(batch.base_offset)
+            and is_placeholder(batch)
+        ):
             entries = source.between(chain.end, batch.next_offset)
             chain.extend(entries, all_gone=True)
             return entries
@@ -181,14 +185,14 @@ class PartitionModel:
         return self.revived or any(first <= offset < end for first, end in self.lost)
 
     @property
-    def true_watermark(self) -> Offset:
+    def surviving_committed_end(self) -> Offset:
         """Exclusive end of the records that were committed and not lost by a permitted loss."""
         return self.committed[-1].next_offset if self.committed else 0
 
     def committed_end_at_epoch(self, epoch: LeaderEpoch) -> Offset:
         """Return the end of the committed log before any leader of a later epoch started."""
         later = [offset for other, offset in self.begun.items() if other > epoch]
-        return min((*later, self.true_watermark))
+        return min((*later, self.surviving_committed_end))
 
     def committed_hash(self, offset: Offset) -> int | None:
         """Return the hash of the committed log below `offset`."""
@@ -209,7 +213,7 @@ class PartitionModel:
             return source.root_hash
         if (
             source is not None
-            and start > self.true_watermark
+            and start > self.surviving_committed_end
             and (last := source.at(start - 1))
         ):
             return last.prefix_hash
@@ -224,7 +228,7 @@ class PartitionModel:
         """Store a partition's new number of replicas, which limits the number of failures."""
         self.promises = [(offset, min(count, replicas)) for offset, count in self.promises]
 
-    def failures_left(self, entry: Entry) -> int:
+    def failures_until_loss_permitted(self, entry: Entry) -> int:
         """Return how many more replicas must fail before the loss of `entry` is permitted.
 
         KIP-966: a record that was committed with min.insync.replicas survives the unclean
@@ -237,7 +241,7 @@ class PartitionModel:
         min_isr = self.promises[index][1] if index >= 0 else 1
         return min_isr - sum(end >= entry.next_offset for end in self.unclean.values())
 
-    def disk_lost(self, broker: BrokerId, entry: Entry) -> bool:
+    def has_disk_lost_batch(self, broker: BrokerId, entry: Entry) -> bool:
         """Return True if a replica has lost a batch from its disk and has not caught up."""
         loss = self.losses.get(broker)
         return loss is not None and loss.from_offset < entry.next_offset <= loss.end
@@ -250,7 +254,7 @@ class PartitionModel:
             end = max(before.end, end)
         self.losses[broker] = Loss(broker, from_offset, end)
 
-    def committed_below(self, offset: Offset) -> Entry | None:
+    def last_committed_batch_below(self, offset: Offset) -> Entry | None:
         """Return the last committed batch that ends at `offset` or before, or None."""
         index = bisect_right(self.committed, offset, key=lambda entry: entry.next_offset)
         return self.committed[index - 1] if index else None
@@ -269,8 +273,8 @@ class PartitionModel:
         gone = [
             entry
             for entry in entries
-            if entry.next_offset > self.true_watermark
-            or self.committed_below(entry.next_offset) != entry
+            if entry.next_offset > self.surviving_committed_end
+            or self.last_committed_batch_below(entry.next_offset) != entry
         ]
         self.permit_loss(gone)
 
@@ -284,7 +288,7 @@ class PartitionModel:
         self.given_up.append((start, end))
         self.permit_loss(chain.between(start, end))
 
-    def lose_only_copies(self, chain: Chain, start: Offset, end: Offset) -> None:
+    def permit_loss_of_sole_copies(self, chain: Chain, start: Offset, end: Offset) -> None:
         """Permit the loss of the batches in a missing first file that no other replica has.
 
         The broker then starts its log later, without asking a user.
@@ -293,11 +297,11 @@ class PartitionModel:
         entries = chain.between(start, end)
         self.permit_loss([e for e in entries if all(o.at(e.base_offset) != e for o in others)])
 
-    def is_given_up(self, offset: Offset) -> bool:
+    def is_offset_abandoned(self, offset: Offset) -> bool:
         """Return True if an empty batch stands for the record at this offset, for good."""
         return any(start <= offset < end for start, end in self.given_up)
 
-    def lost_with_first_file(self, broker: BrokerId) -> list[Entry]:
+    def batches_lost_with_first_segment(self, broker: BrokerId) -> list[Entry]:
         """Return the committed batches before a replica's log that its disk has lost."""
         if broker not in self.losses:
             return []
@@ -305,7 +309,7 @@ class PartitionModel:
         return [
             entry
             for entry in self.committed
-            if entry.next_offset <= root and self.disk_lost(broker, entry)
+            if entry.next_offset <= root and self.has_disk_lost_batch(broker, entry)
         ]
 
     def drop_lost_commits(self, chain: Chain, epoch: LeaderEpoch) -> int:
@@ -323,7 +327,7 @@ class PartitionModel:
             gone = self.committed[count:]
             self.lost.append((gone[0].base_offset, gone[-1].next_offset))
         del self.committed[count:]
-        end = self.true_watermark
+        end = self.surviving_committed_end
         self.exposed = {base: known for base, known in self.exposed.items() if base < end}
         self.latest.clear()
         self.permitted_losses += lost
@@ -524,7 +528,7 @@ class ClusterModel:
         return len(topic.partitions[index].isr) + len(topic.partitions[index].elr)
 
     @property
-    def forgets_producers(self) -> bool:
+    def may_expire_producers(self) -> bool:
         """True if producers may expire during a run, so that their state is not in every log."""
         image = self.image
         return image is not None and (

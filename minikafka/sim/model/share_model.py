@@ -43,7 +43,7 @@ class Lease(NamedTuple):
 
 
 @dataclass
-class TrueShare:
+class CommittedSharePartition:
     """A share-partition according to the committed log.
 
     Attributes:
@@ -96,15 +96,15 @@ class ShareModel:
     """
 
     def __init__(self) -> None:
-        self.shares: dict[ShareKey, TrueShare] = {}
+        self.shares: dict[ShareKey, CommittedSharePartition] = {}
         self.outspoken: dict[str, None] = {}
         self.wrong: list[str] = []
         self.may_have_lost = False
         self._folded: dict[int, Offset] = {}
 
-    def for_key(self, key: ShareKey) -> TrueShare:
+    def for_key(self, key: ShareKey) -> CommittedSharePartition:
         """Return one share-partition."""
-        return self.shares.setdefault(key, TrueShare())
+        return self.shares.setdefault(key, CommittedSharePartition())
 
     def release_leases(self, key: ShareKey, offsets: Iterable[Offset]) -> None:
         """Release records, because a member is about to acknowledge them."""
@@ -157,7 +157,11 @@ class ShareModel:
             )
 
     def _check_no_regression(
-        self, record: ShareRecord, share: TrueShare, state_epoch: int, start: Offset
+        self,
+        record: ShareRecord,
+        share: CommittedSharePartition,
+        state_epoch: int,
+        start: Offset,
     ) -> None:
         key = record.key
         epoch = record.value.leader_epoch if record.value is not None else -1

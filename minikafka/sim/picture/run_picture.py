@@ -12,7 +12,7 @@ from typing import Any
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.sim.engine.trace import printable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
-from minikafka.sim.stories.story import describe_step, lost_record
+from minikafka.sim.stories.story import describe_step, find_ack_of_lost_record
 
 STEPS_MAX = 200_000
 """The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
@@ -92,7 +92,7 @@ def _is_repetition(step: ClusterStep) -> bool:
 
 def _pick_record_to_show(steps: Sequence[ClusterStep]) -> tuple[TopicPartition, int] | None:
     """Return an acknowledged record that was lost, or else the last one that a client wrote."""
-    chosen_step = lost_record(steps)
+    chosen_step = find_ack_of_lost_record(steps)
     acknowledged: dict[TopicPartition | None, int] = {}
     for step in () if chosen_step is not None else steps:
         if step.partition is None or step.partition.topic.startswith("__"):

@@ -29,13 +29,13 @@ class Exhausted(Exception):
     """The budget is used up."""
 
 
-class _Numbers:
+class _CandidateNumberQueue:
     """An iterator of candidate numbers for `run_seeds`. It can be refilled after its end."""
 
     def __init__(self) -> None:
         self.waiting: deque[int] = deque()
 
-    def __iter__(self) -> _Numbers:
+    def __iter__(self) -> _CandidateNumberQueue:
         return self
 
     def __next__(self) -> int:
@@ -72,7 +72,7 @@ class CandidateRuns:
         self._budget = budget
         self._clock = time.monotonic  # noqa: TID251 - the user's waiting time
         self._end_s = self._clock() + budget.seconds
-        self._numbers = _Numbers()
+        self._numbers = _CandidateNumberQueue()
         self._known: dict[str, int] = {}
         self._reports: dict[int, Report] = {}
         self._counted: dict[int, None] = {}
@@ -131,20 +131,20 @@ class CandidateRuns:
             self._numbers.waiting.append(number)
         return number
 
-    def _wait_for_report(self, number: int) -> Report:
-        if number in self._counted:
-            return self._reports[number]
+    def _wait_for_report(self, candidate_number: int) -> Report:
+        if candidate_number in self._counted:
+            return self._reports[candidate_number]
         # The first run shows whether there is anything to shrink.
         is_first = not self._counted
         if self._budget.runs is not None and self.count >= self._budget.runs and not is_first:
             raise Exhausted
-        while number not in self._reports:
+        while candidate_number not in self._reports:
             if self._clock() > self._end_s and not is_first:
                 raise Exhausted
             report = next(self._running)
             self._reports[report.seed] = report
-        self._counted[number] = None
-        return self._reports[number]
+        self._counted[candidate_number] = None
+        return self._reports[candidate_number]
 
     def close(self) -> None:
         """End all processes."""

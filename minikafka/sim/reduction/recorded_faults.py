@@ -27,7 +27,7 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.simulation import Simulation
 
 
-class KindCall(NamedTuple):
+class FaultFunctionCall(NamedTuple):
     """A call of a kind's function, for a kind that does more than faults can express.
 
     Args:
@@ -46,13 +46,13 @@ class TimedFault(NamedTuple):
     """A fault with its virtual time."""
 
     seconds: float
-    fault: Fault | KindCall
+    fault: Fault | FaultFunctionCall
 
     def __str__(self) -> str:
         return f"{self.seconds:9.3f} s  {self.fault}"
 
 
-class RecordedKind(NamedTuple):
+class RecordedFaultRun(NamedTuple):
     """One run of a kind of `chaos`, with the faults and repairs that it caused."""
 
     kind: str
@@ -66,12 +66,12 @@ class _Recorder:
         self._loop = simulation.loop
         self._kind = kind
         self._whole = self._with_current_time(
-            KindCall(kind.__module__, kind.__qualname__, number)
+            FaultFunctionCall(kind.__module__, kind.__qualname__, number)
         )
         self._steps: list[TimedFault] = []
         self.is_whole = False
 
-    def _with_current_time(self, fault: Fault | KindCall) -> TimedFault:
+    def _with_current_time(self, fault: Fault | FaultFunctionCall) -> TimedFault:
         """Add the time for `Simulation.at`: now, minus the slack that its timer adds."""
         return TimedFault(round((self._loop.now_ns - TIMER_SLACK_NS) / NS, 9), fault)
 
@@ -79,10 +79,10 @@ class _Recorder:
         """Add a fault that the kind causes now."""
         self._steps.append(self._with_current_time(fault))
 
-    def result(self) -> RecordedKind:
+    def result(self) -> RecordedFaultRun:
         """Return the kind with its faults so far."""
         steps = (self._whole,) if self.is_whole else tuple(self._steps)
-        return RecordedKind(self._kind.__name__, steps)
+        return RecordedFaultRun(self._kind.__name__, steps)
 
 
 _RECORDER: ContextVar[_Recorder | None] = ContextVar("recorder_of_kind", default=None)
@@ -118,7 +118,7 @@ def _wrap_as_unrepeatable(original: Callable[..., Any]) -> Callable[..., Any]:
 @contextmanager
 def record_faults(
     *, whole: Callable[[Callable[..., Any]], bool]
-) -> Iterator[list[RecordedKind]]:
+) -> Iterator[list[RecordedFaultRun]]:
     """Record the faults of the runs in this block. The list is filled when the block ends.
 
     Recording does not change the runs.
@@ -144,7 +144,7 @@ def record_faults(
 
         return run_and_record()
 
-    kinds: list[RecordedKind] = []
+    kinds: list[RecordedFaultRun] = []
     with ExitStack() as patches:
         patches.enter_context(patch.object(Simulation, "_fault_coroutine", start_fault))
         for owner, name in _UNREPEATABLE:
@@ -171,7 +171,7 @@ def load_job(job: dict[str, Any]) -> None:
         prepare()
 
 
-def run_recorded(
+def run_and_record_faults(
     seed: int,
     trace_file: str | None = None,
     *,
@@ -194,9 +194,9 @@ def run_recorded(
     return report
 
 
-def read_faults(file: Path) -> tuple[RecordedKind, ...]:
-    """Return the faults from a file of `run_recorded`."""
-    kinds: tuple[RecordedKind, ...] = pickle.loads(file.read_bytes())
+def read_faults(file: Path) -> tuple[RecordedFaultRun, ...]:
+    """Return the faults from a file of `run_and_record_faults`."""
+    kinds: tuple[RecordedFaultRun, ...] = pickle.loads(file.read_bytes())
     return kinds
 
 

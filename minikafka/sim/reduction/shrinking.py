@@ -15,7 +15,7 @@ from msgspec import structs
 
 from minikafka.faults import Fault
 from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns, Exhausted
-from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault, read_faults
+from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault, read_faults
 from minikafka.sim.reduction.written_test import Edit, WrittenTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
@@ -180,7 +180,7 @@ def shrink(
             Path(folder), job, failed.violations, budget, imports=frame.modules, jobs=jobs
         )
         with closing(runs):
-            search = _Search(runs, frame, failed)
+            search = _SmallestTestSearch(runs, frame, failed)
             for own_whole in (False, True):
                 faults = _rerun_and_record_faults(
                     job, failed, Path(folder, "faults"), own_whole=own_whole
@@ -201,21 +201,21 @@ def shrink(
 
 
 def _rerun_and_record_faults(
-    job: Job, failed: Report, output: Path, *, own_whole: bool
-) -> tuple[RecordedKind, ...]:
+    job: Job, failed_report: Report, output: Path, *, own_whole: bool
+) -> tuple[RecordedFaultRun, ...]:
     """Run the seed again, and return its faults."""
     recorder = Job(
-        "minikafka.sim.reduction.recorded_faults:run_recorded",
+        "minikafka.sim.reduction.recorded_faults:run_and_record_faults",
         {"job": asdict(job), "output": str(output), "own_whole": own_whole},
         check="minikafka.sim.reduction.recorded_faults:load_job",
     )
-    (report,) = run_seeds(recorder, [failed.seed], jobs=1)
-    if report.violations != failed.violations:
-        raise NotRepeated(f"seed {failed.seed} does not fail in the same way again")
+    (report,) = run_seeds(recorder, [failed_report.seed], jobs=1)
+    if report.violations != failed_report.violations:
+        raise NotRepeated(f"seed {failed_report.seed} does not fail in the same way again")
     return read_faults(output)
 
 
-class _Search:
+class _SmallestTestSearch:
     """The smallest test so far, and the search for smaller ones."""
 
     def __init__(self, runs: CandidateRuns, frame: WrittenTest, failed: Report) -> None:
@@ -223,7 +223,7 @@ class _Search:
         self.report = failed
         self._runs = runs
 
-    def reproduces_with(self, faults: tuple[RecordedKind, ...]) -> bool:
+    def reproduces_with(self, faults: tuple[RecordedFaultRun, ...]) -> bool:
         """Return True if the run fails alike with the calls of its faults."""
         whole = replace(self.best, faults=faults)
         return self._adopt_first_failing([*self._shortened_tests(whole), whole]) is not None
@@ -247,7 +247,7 @@ class _Search:
         return True
 
     def _minimize(
-        self, groups: Sequence[tuple[RecordedKind, ...]], *, other_seeds: int = 0
+        self, groups: Sequence[tuple[RecordedFaultRun, ...]], *, other_seeds: int = 0
     ) -> None:
         """Leave out groups of faults, and change the seed if that helps.
 
@@ -255,7 +255,9 @@ class _Search:
         later random numbers, so a test that passes with one seed may fail with another.
         """
 
-        def first_failing(parts: Sequence[Sequence[tuple[RecordedKind, ...]]]) -> int | None:
+        def first_failing(
+            parts: Sequence[Sequence[tuple[RecordedFaultRun, ...]]],
+        ) -> int | None:
             for seed in range(self.best.seed, self.best.seed + other_seeds + 1):
                 tests = [
                     replace(self.best, seed=seed, faults=_merge_by_time(part)) for part in parts
@@ -329,22 +331,24 @@ def _truncate_test(test: WrittenTest, seconds: int) -> WrittenTest:
     return replace(test, clients={**test.clients, "seconds": seconds}, faults=faults)
 
 
-def _group_by_kind(faults: Sequence[RecordedKind]) -> list[tuple[RecordedKind, ...]]:
+def _group_by_kind(faults: Sequence[RecordedFaultRun]) -> list[tuple[RecordedFaultRun, ...]]:
     """Group the faults by kind. The rarest kind comes last, so it is tried first."""
     kinds = dict.fromkeys(fault.kind for fault in faults)
     groups = [tuple(fault for fault in faults if fault.kind == kind) for kind in kinds]
     return sorted(groups, key=len, reverse=True)
 
 
-def _merge_by_time(groups: Sequence[tuple[RecordedKind, ...]]) -> tuple[RecordedKind, ...]:
+def _merge_by_time(
+    groups: Sequence[tuple[RecordedFaultRun, ...]],
+) -> tuple[RecordedFaultRun, ...]:
     """Return all faults of some groups, ordered by time."""
     faults = [fault for group in groups for fault in group]
     return tuple(sorted(faults, key=lambda fault: fault.steps[0].seconds))
 
 
-def _split_into_single_steps(faults: Sequence[RecordedKind]) -> list[RecordedKind]:
+def _split_into_single_steps(faults: Sequence[RecordedFaultRun]) -> list[RecordedFaultRun]:
     """Return each call as a fault of its own, ordered by time."""
-    single = [RecordedKind(fault.kind, (step,)) for fault in faults for step in fault.steps]
+    single = [RecordedFaultRun(fault.kind, (step,)) for fault in faults for step in fault.steps]
     return sorted(single, key=lambda fault: fault.steps[0].seconds)
 
 
@@ -365,7 +369,8 @@ def _round_test_numbers(test: WrittenTest, digits: int) -> WrittenTest:
         return TimedFault(round_value(timed.seconds), fault)
 
     kinds = (
-        RecordedKind(fault.kind, tuple(map(round_step, fault.steps))) for fault in test.faults
+        RecordedFaultRun(fault.kind, tuple(map(round_step, fault.steps)))
+        for fault in test.faults
     )
     return replace(test, faults=tuple(kinds))
 

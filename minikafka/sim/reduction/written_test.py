@@ -12,7 +12,11 @@ from typing import Any, NamedTuple, TypeAlias
 from msgspec import structs
 
 from minikafka.sim.engine.trace import printable
-from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, TimedFault
+from minikafka.sim.reduction.recorded_faults import (
+    FaultFunctionCall,
+    RecordedFaultRun,
+    TimedFault,
+)
 
 WIDTH = 88
 _INDENT = "    "
@@ -60,11 +64,13 @@ def _to_source(value: object) -> _Source:
         return str(value)
     if isinstance(value, SourceCall):
         named = [(f"{name}=", _to_source(item)) for name, item in value.options.items()]
-        return _Group(f"{value.function}(", [*_positional_sources(value.args), *named], ")")
+        return _Group(
+            f"{value.function}(", [*_positional_argument_sources(value.args), *named], ")"
+        )
     if isinstance(value, tuple):
-        return _Group("(", _positional_sources(value), ")")
+        return _Group("(", _positional_argument_sources(value), ")")
     if isinstance(value, list):
-        return _Group("[", _positional_sources(value), "]")
+        return _Group("[", _positional_argument_sources(value), "]")
     if isinstance(value, Mapping):
         pairs = [(f"{_to_source(name)}: ", _to_source(item)) for name, item in value.items()]
         return _Group("{", pairs, "}")
@@ -89,7 +95,7 @@ def _format_literal(value: object) -> str:
     return repr(value)
 
 
-def _positional_sources(values: Iterable[object]) -> list[tuple[str, _Source]]:
+def _positional_argument_sources(values: Iterable[object]) -> list[tuple[str, _Source]]:
     return [("", _to_source(value)) for value in values]
 
 
@@ -139,7 +145,7 @@ class WrittenTest:
 
     seed: int
     cluster: Mapping[str, Any]
-    faults: tuple[RecordedKind, ...]
+    faults: tuple[RecordedFaultRun, ...]
     clients: Mapping[str, Any] = field(default_factory=dict)
     scenario: tuple[str, str] | None = None
     why: str = ""
@@ -175,7 +181,7 @@ class WrittenTest:
             *(
                 line
                 for step in self.steps
-                for line in format_source(_fault_call(step), depth=1)
+                for line in format_source(_build_fault_call_source(step), depth=1)
             ),
             *self._scenario_lines(),
         ]
@@ -210,7 +216,7 @@ class WrittenTest:
         for kind in referenced_dataclasses(self.clients.values()):
             add_import(kind.__module__, kind.__name__)
         for step in self.steps:
-            if isinstance(step.fault, KindCall):
+            if isinstance(step.fault, FaultFunctionCall):
                 add_import(step.fault.module, step.fault.function)
                 add_import("random", "Random")
             else:
@@ -234,10 +240,10 @@ class WrittenTest:
         )
 
 
-def _fault_call(step: TimedFault) -> SourceCall:
+def _build_fault_call_source(step: TimedFault) -> SourceCall:
     """Return `s.at(…)` for a step."""
     fault = step.fault
-    if isinstance(fault, KindCall):
+    if isinstance(fault, FaultFunctionCall):
         draws = SourceCall("Random", (fault.seed,))
         return SourceCall(
             "s.at", (step.seconds, SourceName(fault.function), SourceName("s"), draws)

@@ -38,14 +38,14 @@ def acknowledged_batches(answer: Answer) -> Iterator[tuple[Partition, int, memor
 
 
 @check("W4", "failed")
-def _handlers_raise_only_kafka_errors(failed: FailureEvent) -> str | None:
+def _check_handlers_raise_only_kafka_errors(failure_event: FailureEvent) -> str | None:
     """A handler rejects a request only with a Kafka error, and raises no other exception."""
-    name = next(key.name for key in ApiKey if key == failed.api_key)
-    return f"broker {failed.broker}: the handler of {name} failed with {failed.error!r}"
+    name = next(key.name for key in ApiKey if key == failure_event.api_key)
+    return f"broker {failure_event.broker}: the handler of {name} failed with {failure_event.error!r}"
 
 
 @check("R11", "answered", ApiKey.PRODUCE)
-def _acknowledged_is_durable(answer: Answer) -> str | None:
+def _check_acked_batches_are_durable(answer: Answer) -> str | None:
     """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
     if answer.response is None:
         return None
@@ -78,21 +78,23 @@ def _acknowledged_is_durable(answer: Answer) -> str | None:
 
 
 def _find_missing_isr_copy(
-    answer: Answer, partition: Partition, expected: PartitionModel, entry: Entry
+    answer: Answer, partition: Partition, partition_model: PartitionModel, entry: Entry
 ) -> str | None:
     if partition.log.high_watermark < entry.next_offset:
         return f"but the high watermark is {partition.log.high_watermark}"
     for member in answer.model.isr(partition.topic_id, partition.topic_partition.partition):
-        held = _replica_entry_at(expected, member, entry.base_offset)
-        if (held is None or held.prefix_hash != entry.prefix_hash) and not expected.disk_lost(
-            member, entry
-        ):
+        held = _replica_entry_at(partition_model, member, entry.base_offset)
+        if (
+            held is None or held.prefix_hash != entry.prefix_hash
+        ) and not partition_model.has_disk_lost_batch(member, entry):
             return f"but broker {member} of the ISR does not have it"
     return None
 
 
-def _replica_entry_at(expected: PartitionModel, broker: int, base_offset: int) -> Entry | None:
-    chain: Chain | None = expected.chains.get(broker)
+def _replica_entry_at(
+    partition_model: PartitionModel, broker: int, base_offset: int
+) -> Entry | None:
+    chain: Chain | None = partition_model.chains.get(broker)
     return None if chain is None else chain.at(base_offset)
 
 
@@ -108,7 +110,7 @@ def _fetched_batches(answer: Answer) -> Iterator[tuple[PartitionModel, Partition
 
 
 @check("R16", "answered", ApiKey.FETCH)
-def _consumers_read_what_is_committed(answer: Answer) -> str | None:
+def _check_consumers_read_what_is_committed(answer: Answer) -> str | None:
     """A consumer receives only batches that are in the log and below the high watermark."""
     if answer.request.replica_id >= 0:
         return None
@@ -134,7 +136,7 @@ def _consumers_read_what_is_committed(answer: Answer) -> str | None:
 
 
 @check("R16", "answered", ApiKey.FETCH)
-def _consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
+def _check_consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
     """A leader names only a member of the ISR as the preferred read replica (KAFKA-14372)."""
     if answer.request.replica_id >= 0:
         return None
@@ -151,18 +153,20 @@ def _consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
     return None
 
 
-def _may_be_truncated(expected: PartitionModel, entry: Entry) -> bool:
+def _may_be_truncated(partition_model: PartitionModel, entry: Entry) -> bool:
     """Return True if a follower's entry may be from a history that an unclean election ended.
 
     The follower has applied its new leader, but has not compared logs with it yet. It serves
     consumers up to its own high watermark (KIP-392).
     """
-    generation = expected.generation
-    return entry.epoch < generation and entry.base_offset >= expected.begun.get(generation, 0)
+    generation = partition_model.generation
+    return entry.epoch < generation and entry.base_offset >= partition_model.begun.get(
+        generation, 0
+    )
 
 
 @check("R19", "answered", ApiKey.FETCH)
-def _reads_are_repeatable(answer: Answer) -> str | None:
+def _check_reads_are_repeatable(answer: Answer) -> str | None:
     """All consumers receive the same batch at an offset."""
     if answer.request.replica_id >= 0:
         return None

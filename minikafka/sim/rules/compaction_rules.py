@@ -12,7 +12,7 @@ LATE_MS = 60_000
 
 
 @check("S4", "compacted")
-def _tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
+def _check_tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
     """A tombstone gets a delete horizon that is delete.retention.ms away (KAFKA-8522)."""
     marked = {
         batch.base_offset
@@ -36,7 +36,7 @@ def _tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
 
 
 @check("S4", "compacted")
-def _compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
+def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
     """Compaction keeps the newest committed record of each key, except an expired tombstone."""
     now_timestamp_ms = event.clock.wall_ms()
     for batch, record in removed_newest_records(event.log, event.sources):
@@ -54,7 +54,7 @@ def _compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
 
 
 @check("S4", "compacted")
-def _compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
+def _check_compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
     """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
     if event.chain is None:

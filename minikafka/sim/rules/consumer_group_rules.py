@@ -29,17 +29,23 @@ from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeat
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.consumer_group_model import (
+    CommittedGroup,
+    ConsumerGroupSnapshot,
     Group,
     Place,
     SeenConsumer,
-    SeenConsumers,
-    TrueGroup,
     modern_group,
     modern_groups,
     partition_owners,
 )
 from minikafka.sim.rules.group_rules import LATE_MS
-from minikafka.sim.rules.invariants import Answer, CommandEvent, GroupEvent, check, responder_of
+from minikafka.sim.rules.invariants import (
+    Answer,
+    CommandEvent,
+    GroupEvent,
+    check,
+    responding_coordinator,
+)
 from minikafka.sim.rules.subjects import Problem
 
 _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
@@ -49,7 +55,9 @@ def _coordinator_groups(event: GroupEvent) -> tuple[Group, ...]:
     return modern_groups(event.groups.coordinator.table)
 
 
-def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenConsumers, Group]]:
+def _groups_before_and_after(
+    event: GroupEvent,
+) -> Iterator[tuple[ConsumerGroupSnapshot, Group]]:
     """Yield each group before and after a step of its coordinator."""
     for group in _coordinator_groups(event):
         before = event.offsets.consumers.seen.get(group.group_id)
@@ -68,7 +76,7 @@ def _session_ms(event: GroupEvent, group: Group) -> int:
 
 
 @check("G1", "coordinated")
-def _epochs_only_grow(event: GroupEvent) -> str | None:
+def _check_epochs_only_grow(event: GroupEvent) -> str | None:
     """The epochs of a group and of its members never decrease.
 
     A static member that has left temporarily is exempt: its epoch is negative.
@@ -93,7 +101,7 @@ def _epochs_only_grow(event: GroupEvent) -> str | None:
 
 
 @check("G1", "coordinated")
-def _new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
+def _check_new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
         return None
@@ -116,7 +124,7 @@ def _new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
     )
 
 
-def _epochs_and_assignments(group: Group | TrueGroup) -> tuple[int, dict[str, object]]:
+def _epochs_and_assignments(group: Group | CommittedGroup) -> tuple[int, dict[str, object]]:
     """Return the epoch of a group, and the epoch and the assignment of each member."""
     members: Mapping[str, Any] = group.members
     return group.epoch, {
@@ -129,7 +137,7 @@ def _epochs_and_assignments(group: Group | TrueGroup) -> tuple[int, dict[str, ob
 
 
 @check("G3", "commanded")
-def _only_owners_commit(event: CommandEvent) -> str | None:
+def _check_only_partition_owners_commit_offsets(event: CommandEvent) -> str | None:
     """A member commits in its epoch, or in an older one for partitions that it has kept since.
 
     Other clients may commit while the group has no members.
@@ -149,7 +157,7 @@ def _only_owners_commit(event: CommandEvent) -> str | None:
     member = group.members.get(command.member_id)
     if member is None:
         return f"{who} but is not a member"
-    true = event.offsets.consumers.truth.get(command.group_id, TrueGroup())
+    true = event.offsets.consumers.truth.get(command.group_id, CommittedGroup())
     present = max(member.epoch, true.sent_epochs.get(command.member_id, -1))
     if epoch == present:
         return None
@@ -173,13 +181,15 @@ def _partition_or_task(group: Group, offset: OffsetToCommit) -> Place:
     return "".join(readers), offset.partition
 
 
-def _has_owned_since(true: TrueGroup, member_id: str, epoch: int, partition: Place) -> bool:
+def _has_owned_since(
+    committed_group: CommittedGroup, member_id: str, epoch: int, partition: Place
+) -> bool:
     """Return True if a member had a partition or a task in an epoch, and still has it."""
-    current = true.members.get(member_id)
+    current = committed_group.members.get(member_id)
     if current is None:
         return False
     now = (current.assigned, current.pending_revocation)
-    then = true.stood.get((member_id, epoch), ())
+    then = committed_group.stood.get((member_id, epoch), ())
     return all(
         any(_assignment_contains(assignment, partition) for assignment in assignments)
         for assignments in (now, then)
@@ -199,7 +209,7 @@ def _assignment_contains(
 
 
 @check("G5", "coordinated")
-def _partitions_are_revoked_before_reassignment(event: GroupEvent) -> str | None:
+def _check_partitions_are_revoked_before_reassignment(event: GroupEvent) -> str | None:
     """A partition or task has one owner, until that member confirms the revocation or leaves.
 
     This is the invariant NoDoubleClientAssignment.
@@ -244,7 +254,7 @@ def _has_revoked_or_left(
 
 
 @check("G6", "coordinated")
-def _members_are_not_removed_early(event: GroupEvent) -> str | None:
+def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
     """The coordinator removes a member only if its session or its revocation has timed out."""
     if not event.latest:
         return None
@@ -269,9 +279,9 @@ def _members_are_not_removed_early(event: GroupEvent) -> str | None:
     return None
 
 
-def _may_remove_classic_member(event: GroupEvent, known: SeenConsumer) -> bool:
+def _may_remove_classic_member(event: GroupEvent, seen_member: SeenConsumer) -> bool:
     """Return True if a classic member has left, or may have missed one of its own timeouts."""
-    member = known.member
+    member = seen_member.member
     command = event.offsets.command
     classic = getattr(member, "classic", None)
     if classic is None:
@@ -282,18 +292,18 @@ def _may_remove_classic_member(event: GroupEvent, known: SeenConsumer) -> bool:
             (leaving.member_id or leaving.group_instance_id) in names
             for leaving in command.members
         )
-    is_silent = event.now_ms - known.heard_ms >= classic.session_timeout_ms
-    return is_silent or event.now_ms - known.joined_ms >= member.rebalance_timeout_ms
+    is_silent = event.now_ms - seen_member.heard_ms >= classic.session_timeout_ms
+    return is_silent or event.now_ms - seen_member.joined_ms >= member.rebalance_timeout_ms
 
 
-def _is_revocation_overdue(known: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
-    if known.revoking_ms is None:
+def _is_revocation_overdue(seen_member: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
+    if seen_member.revoking_ms is None:
         return False
-    return now_ms - known.revoking_ms >= known.member.rebalance_timeout_ms + more_ms
+    return now_ms - seen_member.revoking_ms >= seen_member.member.rebalance_timeout_ms + more_ms
 
 
 @check("L7", "coordinated")
-def _revocations_end_in_time(event: GroupEvent) -> str | None:
+def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
     """A member revokes its partitions within its rebalance timeout, or is removed.
 
     The rule does not apply while the log accepts no writes, because a removal needs a record.
@@ -317,7 +327,7 @@ def _revocations_end_in_time(event: GroupEvent) -> str | None:
 
 
 @check("L7", "coordinated")
-def _expired_members_are_removed(event: GroupEvent) -> str | None:
+def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.waiting_count:
         return None
@@ -343,7 +353,7 @@ def _expired_members_are_removed(event: GroupEvent) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
+def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     """The coordinator deletes no offset of a topic to which members are subscribed."""
     if event.decision is None or not event.latest or event.model.image is None:
         return None
@@ -365,7 +375,7 @@ def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
 
 
 @check("G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT)
-def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
+def _check_heartbeat_responses_are_committed(answer: Answer) -> str | None:
     """The epoch and the partitions or tasks in a heartbeat response are already committed."""
     request = answer.request
     response = answer.response
@@ -390,7 +400,7 @@ def _heartbeat_responses_are_committed(answer: Answer) -> str | None:
 
 
 @check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
-def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
+def _check_describe_shows_committed_group_state(answer: Answer) -> str | None:
     """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
     for group in answer.response["groups"]:
         group_id = group["group_id"]
@@ -409,12 +419,12 @@ def _descriptions_show_what_is_committed(answer: Answer) -> str | None:
     return None
 
 
-def _committed_group(answer: Answer, group_id: str) -> TrueGroup | None:
-    """Return a group according to the committed log, or None as `responder_of` does."""
-    responder = responder_of(answer, group_id)
+def _committed_group(answer: Answer, group_id: str) -> CommittedGroup | None:
+    """Return a group according to the committed log, or None as `responding_coordinator` does."""
+    responder = responding_coordinator(answer, group_id)
     if responder is None:
         return None
-    return responder.offsets.consumers.truth.get(group_id, TrueGroup())
+    return responder.offsets.consumers.truth.get(group_id, CommittedGroup())
 
 
 def _assignment_in_response(response: Mapping[str, Any]) -> Partitions | TargetTasks | None:

@@ -16,7 +16,7 @@ from minikafka.sim.rules.invariants import Answer, check
 
 
 @check("C5", "answered", ApiKey.ALTER_PARTITION)
-def _accepted_isr_is_valid(answer: Answer) -> str | None:
+def _check_accepted_isr_is_valid(answer: Answer) -> str | None:
     """An accepted AlterPartition is from the leader, in its epochs, and names live replicas."""
     if answer.response["error_code"]:
         return None
@@ -45,24 +45,24 @@ def _accepted_isr_is_valid(answer: Answer) -> str | None:
 
 
 def _reason_to_reject_isr(
-    request: Any, wanted: Any, partition: PartitionImage, image: MetadataImage
+    request: Any, proposal: Any, partition: PartitionImage, image: MetadataImage
 ) -> str | None:
     """Return why the controller should have rejected the change in this state, or None."""
-    members = _proposed_isr_members(wanted)
+    members = _proposed_isr_members(proposal)
     isr = [broker_id for broker_id, _ in members]
     checks = (
         (request.broker_id != partition.leader, f"the leader was {partition.leader}"),
         (
-            wanted.leader_epoch != partition.leader_epoch,
+            proposal.leader_epoch != partition.leader_epoch,
             (
-                f"the request had leader epoch {wanted.leader_epoch}, not "
+                f"the request had leader epoch {proposal.leader_epoch}, not "
                 f"{partition.leader_epoch}"
             ),
         ),
         (
-            wanted.partition_epoch != partition.partition_epoch,
+            proposal.partition_epoch != partition.partition_epoch,
             (
-                f"the request had partition epoch {wanted.partition_epoch}, not "
+                f"the request had partition epoch {proposal.partition_epoch}, not "
                 f"{partition.partition_epoch}"
             ),
         ),
@@ -71,7 +71,7 @@ def _reason_to_reject_isr(
             f"the replicas were {partition.replicas}",
         ),
         (partition.leader not in isr, "it does not contain the leader"),
-        (wanted.leader_recovery_state and len(isr) > 1, "the leader was recovering"),
+        (proposal.leader_recovery_state and len(isr) > 1, "the leader was recovering"),
     )
     for broken, text in checks:
         if broken:
@@ -85,16 +85,16 @@ def _reason_to_reject_isr(
     return None
 
 
-def _proposed_isr_members(wanted: Any) -> list[tuple[BrokerId, int]]:
-    if hasattr(wanted, "new_isr_with_epochs"):
+def _proposed_isr_members(proposal: Any) -> list[tuple[BrokerId, int]]:
+    if hasattr(proposal, "new_isr_with_epochs"):
         return [
-            (member.broker_id, member.broker_epoch) for member in wanted.new_isr_with_epochs
+            (member.broker_id, member.broker_epoch) for member in proposal.new_isr_with_epochs
         ]
-    return [(broker_id, -1) for broker_id in wanted.new_isr]
+    return [(broker_id, -1) for broker_id in proposal.new_isr]
 
 
 @check("C7", "answered", ApiKey.BROKER_REGISTRATION)
-def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
+def _check_unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
     """A broker that reports no clean shutdown is in no ISR and no ELR once it is registered."""
     if answer.response["error_code"]:
         return None
@@ -117,7 +117,7 @@ def _unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
 
 
 @check("C10", "answered", ApiKey.ALLOCATE_PRODUCER_IDS)
-def _producer_ids_are_given_once(answer: Answer) -> str | None:
+def _check_producer_ids_are_given_once(answer: Answer) -> str | None:
     """No two blocks of producer ids have an id in common (KIP-730)."""
     if answer.response["error_code"]:
         return None

@@ -23,16 +23,16 @@ from minikafka.sim.rules.invariants import Replica, check
 if TYPE_CHECKING:
     from minikafka.core.metadata.image import MetadataImage
     from minikafka.core.metadata.image_parts import PartitionImage
-    from minikafka.sim.model.metadata_history import Recorded
+    from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
 @check("C1", "recorded")
-def _epochs_increase_by_one(recorded: Recorded) -> str | None:
+def _check_epochs_increase_by_one(metadata_event: MetadataRecordEvent) -> str | None:
     """Each change increases the partition epoch by one.
 
     The leader epoch increases by one exactly if the leader changes or a replica is removed.
     """
-    change = recorded.change()
+    change = metadata_event.change()
     if change is None:
         return None
     name, old, new = change
@@ -50,13 +50,13 @@ def _epochs_increase_by_one(recorded: Recorded) -> str | None:
 
 
 @check("C4", "recorded")
-def _one_leader_per_epoch(recorded: Recorded) -> str | None:
+def _check_one_leader_per_epoch(metadata_event: MetadataRecordEvent) -> str | None:
     """A leader epoch of a partition has one leader, or none, and this never changes."""
-    record = recorded.record
+    record = metadata_event.record
     if not isinstance(record, (PartitionCreated, PartitionChanged)):
         return None
     key = (record.topic_id, record.partition, record.leader_epoch)
-    leader = recorded.model.leader_of.setdefault(key, record.leader)
+    leader = metadata_event.model.leader_of.setdefault(key, record.leader)
     if leader != record.leader:
         return (
             f"partition {record.partition} of topic {record.topic_id} has the leaders "
@@ -66,7 +66,7 @@ def _one_leader_per_epoch(recorded: Recorded) -> str | None:
 
 
 @check("C4", "led")
-def _one_acting_leader_per_epoch(replica: Replica) -> str | None:
+def _check_one_acting_leader_per_epoch(replica: Replica) -> str | None:
     """Only one broker acts as leader in a leader epoch. The quorum has its own rule, K1."""
     expected = replica.expected
     if expected.internal or replica.epoch < 0:
@@ -81,14 +81,16 @@ def _one_acting_leader_per_epoch(replica: Replica) -> str | None:
 
 
 @check("C6", "recorded")
-def _clean_leaders_come_from_isr_or_elr(recorded: Recorded) -> str | None:
+def _check_clean_leaders_come_from_isr_or_elr(
+    metadata_event: MetadataRecordEvent,
+) -> str | None:
     """A clean leader comes from the ISR, or from the ELR if no member of the ISR is alive.
 
     An unclean leader is elected only if no member of ISR or ELR is alive. It is the only member
     of its ISR and is marked as recovering. The topic's config or a request permits the
     election, or the broker is the last known leader (KIP-966).
     """
-    change = recorded.change()
+    change = metadata_event.change()
     if change is None:
         return None
     name, old, new = change
@@ -97,7 +99,7 @@ def _clean_leaders_come_from_isr_or_elr(recorded: Recorded) -> str | None:
     living = [
         member
         for member in (*old.isr, *old.elr)
-        if _stays_alive(recorded, member) and member in (*new.replicas, new.leader)
+        if _stays_alive(metadata_event, member) and member in (*new.replicas, new.leader)
     ]
     if new.leader in old.isr or _reassignment_removes_leader(old, new):
         return None
@@ -111,8 +113,8 @@ def _clean_leaders_come_from_isr_or_elr(recorded: Recorded) -> str | None:
             if in_sync
             else None
         )
-    reason = _unclean_election_reason(recorded, name, old, new)
-    _record_unclean_reason(recorded, new, reason or "nobody")
+    reason = _unclean_election_reason(metadata_event, name, old, new)
+    _record_unclean_reason(metadata_event, new, reason or "nobody")
     if reason is None or living or new.isr != (new.leader,) or not new.recovering:
         return (
             f"{name}: {new.leader} was elected from outside the ISR, permitted by {reason or 'nothing'}, "
@@ -133,49 +135,53 @@ def _reassignment_removes_leader(old: PartitionImage, new: PartitionImage) -> bo
 
 
 def _unclean_election_reason(
-    recorded: Recorded, name: str, old: PartitionImage, new: PartitionImage
+    metadata_event: MetadataRecordEvent, name: str, old: PartitionImage, new: PartitionImage
 ) -> str | None:
     """Return the reason that permits an unclean election, or None."""
-    record = recorded.record
-    model = recorded.model
+    record = metadata_event.record
+    model = metadata_event.model
     assert isinstance(record, PartitionChanged)
-    topic = recorded.after_batch.topic_names.get(record.topic_id, name.rpartition("-")[0])
+    topic = metadata_event.after_batch.topic_names.get(record.topic_id, name.rpartition("-")[0])
     # Configs in this batch count, because they may have triggered the election.
-    if recorded.after_batch.topic_config(topic).unclean_leader_election_enable:
+    if metadata_event.after_batch.topic_config(topic).unclean_leader_election_enable:
         return "its topic"
     if (record.topic_id, record.partition) in model.unclean_asked:
         return "a request for an unclean election"
     eligible = [
         member
         for member in (*old.isr, *old.elr)
-        if not _registers_after_unclean_shutdown(recorded, member)
+        if not _registers_after_unclean_shutdown(metadata_event, member)
     ]
     if old.last_known_elr == (new.leader,) and not eligible:
         return LAST_KNOWN_LEADER
     return None
 
 
-def _registers_after_unclean_shutdown(recorded: Recorded, broker_id: BrokerId) -> bool:
+def _registers_after_unclean_shutdown(
+    metadata_event: MetadataRecordEvent, broker_id: BrokerId
+) -> bool:
     """Return True if this decision registers a broker after an unclean shutdown."""
-    before = recorded.before.brokers.get(broker_id)
-    after = recorded.after_batch.brokers.get(broker_id)
+    before = metadata_event.before.brokers.get(broker_id)
+    after = metadata_event.after_batch.brokers.get(broker_id)
     if after is None or (before is not None and before.broker_epoch == after.broker_epoch):
         return False
-    return recorded.model.unclean_starts.get(after.incarnation_id, False)
+    return metadata_event.model.unclean_starts.get(after.incarnation_id, False)
 
 
-def _record_unclean_reason(recorded: Recorded, new: PartitionImage, reason: str) -> None:
-    record = recorded.record
+def _record_unclean_reason(
+    metadata_event: MetadataRecordEvent, new: PartitionImage, reason: str
+) -> None:
+    record = metadata_event.record
     assert isinstance(record, PartitionChanged)
-    expected = recorded.model.find(record.topic_id, record.partition)
+    expected = metadata_event.model.find(record.topic_id, record.partition)
     if expected is not None:
         expected.unclean_elections[new.leader_epoch] = reason
 
 
-def _stays_alive(recorded: Recorded, broker_id: BrokerId) -> bool:
+def _stays_alive(metadata_event: MetadataRecordEvent, broker_id: BrokerId) -> bool:
     """Return True if a broker is alive before and after the decision, in one broker epoch."""
-    before = recorded.before.brokers.get(broker_id)
-    after = recorded.after_batch.brokers.get(broker_id)
+    before = metadata_event.before.brokers.get(broker_id)
+    after = metadata_event.after_batch.brokers.get(broker_id)
     return (
         before is not None
         and after is not None
@@ -187,21 +193,23 @@ def _stays_alive(recorded: Recorded, broker_id: BrokerId) -> bool:
 
 
 @check("C7", "recorded")
-def _one_incarnation_at_a_time(recorded: Recorded) -> str | None:
+def _check_one_incarnation_at_a_time(metadata_event: MetadataRecordEvent) -> str | None:
     """Broker epochs increase. A new incarnation registers after the previous one is fenced."""
-    record = recorded.record
+    record = metadata_event.record
     if not isinstance(record, BrokerRegistered):
         return None
-    former = recorded.before.brokers.get(record.broker_id)
+    former = metadata_event.before.brokers.get(record.broker_id)
     if former is not None and former.incarnation_id == record.incarnation_id:
         if record.broker_epoch != former.broker_epoch:
             return f"broker {record.broker_id} got two broker epochs for one registration"
         return None
-    known = [broker.broker_epoch for broker in recorded.before.brokers.values()]
-    if record.broker_epoch != recorded.offset or record.broker_epoch <= max(known, default=-1):
+    known = [broker.broker_epoch for broker in metadata_event.before.brokers.values()]
+    if record.broker_epoch != metadata_event.offset or record.broker_epoch <= max(
+        known, default=-1
+    ):
         return (
             f"broker {record.broker_id} got broker epoch {record.broker_epoch} at offset "
-            f"{recorded.offset}, after {known}"
+            f"{metadata_event.offset}, after {known}"
         )
     if former is not None and not former.fenced:
         return (
@@ -209,7 +217,7 @@ def _one_incarnation_at_a_time(recorded: Recorded) -> str | None:
         )
     in_sync = [
         name
-        for name, isr, _ in isr_and_elr_memberships(recorded.before, record.broker_id)
+        for name, isr, _ in isr_and_elr_memberships(metadata_event.before, record.broker_id)
         if isr
     ]
     if in_sync:
@@ -218,19 +226,21 @@ def _one_incarnation_at_a_time(recorded: Recorded) -> str | None:
 
 
 @check("R18", "recorded")
-def _unclean_broker_leaves_isr_and_elr(recorded: Recorded) -> str | None:
+def _check_unclean_broker_leaves_isr_and_elr(metadata_event: MetadataRecordEvent) -> str | None:
     """After an unclean shutdown a broker is in no ISR and no ELR when it is registered."""
-    record = recorded.record
+    record = metadata_event.record
     if isinstance(record, PartitionChanged):
-        _record_isr_join(recorded)
+        _record_isr_join(metadata_event)
     if not isinstance(record, BrokerRegistered):
         return None
-    former = recorded.before.brokers.get(record.broker_id)
+    former = metadata_event.before.brokers.get(record.broker_id)
     if former is not None and former.incarnation_id == record.incarnation_id:
         return None  # this incarnation has registered before
-    if not recorded.model.unclean_starts.get(record.incarnation_id, False):
+    if not metadata_event.model.unclean_starts.get(record.incarnation_id, False):
         return None
-    kept = [name for name, _, _ in isr_and_elr_memberships(recorded.after, record.broker_id)]
+    kept = [
+        name for name, _, _ in isr_and_elr_memberships(metadata_event.after, record.broker_id)
+    ]
     if kept:
         return (
             f"broker {record.broker_id} is registered after an unclean shutdown, but still "
@@ -239,30 +249,32 @@ def _unclean_broker_leaves_isr_and_elr(recorded: Recorded) -> str | None:
     return None
 
 
-def _record_isr_join(recorded: Recorded) -> None:
+def _record_isr_join(metadata_event: MetadataRecordEvent) -> None:
     """Stop counting the unclean shutdown of a broker that joins the ISR.
 
     The leader has verified the broker's log by then.
     """
-    change = recorded.change()
-    record = recorded.record
+    change = metadata_event.change()
+    record = metadata_event.record
     if change is None or not isinstance(record, PartitionChanged):
         return
     _, old, new = change
-    expected = recorded.model.find(record.topic_id, record.partition)
+    expected = metadata_event.model.find(record.topic_id, record.partition)
     if expected is not None and new.leader not in expected.unclean:
         for member in new.isr:
             # A member does not count if the registration is still that of its previous process.
-            registered = recorded.before.brokers.get(member)
-            living = recorded.model.living.get(member)
+            registered = metadata_event.before.brokers.get(member)
+            living = metadata_event.model.living.get(member)
             if member not in old.isr and registered and registered.incarnation_id == living:
                 expected.unclean.pop(member, None)
 
 
 @check("C9", "recorded")
-def _reassignment_ends_when_awaited_replicas_are_in_sync(recorded: Recorded) -> str | None:
+def _check_reassignment_ends_when_awaited_replicas_are_in_sync(
+    metadata_event: MetadataRecordEvent,
+) -> str | None:
     """A reassignment ends with the added replicas in the ISR, or all if fewer remain (KIP-455)."""
-    change = recorded.change()
+    change = metadata_event.change()
     if change is None:
         return None
     name, old, new = change
@@ -284,19 +296,19 @@ def _reassignment_ends_when_awaited_replicas_are_in_sync(recorded: Recorded) -> 
 
 
 @check("C11", "recorded")
-def _topic_ids_are_new(recorded: Recorded) -> str | None:
+def _check_topic_ids_are_new(metadata_event: MetadataRecordEvent) -> str | None:
     """A topic id is used once (KIP-516)."""
-    record = recorded.record
+    record = metadata_event.record
     if not isinstance(record, TopicCreated):
         return None
-    name = recorded.model.topic_ids.setdefault(record.topic_id, record.topic)
-    if name != record.topic or record.topic_id in recorded.before.topic_names:
+    name = metadata_event.model.topic_ids.setdefault(record.topic_id, record.topic)
+    if name != record.topic or record.topic_id in metadata_event.before.topic_names:
         return f"topic {record.topic} has the same id as {name}: {record.topic_id}"
     return None
 
 
 @check("C11", "led")
-def _log_directory_matches_topic_id(replica: Replica) -> str | None:
+def _check_log_directory_matches_topic_id(replica: Replica) -> str | None:
     """A leader serves a log only from a directory with its topic's id (KIP-516)."""
     log = replica.log
     if replica.expected.internal:

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
     from minikafka.sim.simulation import Simulation
 
-Unmet: TypeAlias = tuple[str, str]
+UnmetRule: TypeAlias = tuple[str, str]
 """The id of an unmet rule, and the reason."""
 
 STEPS_PER_S_MAX = 200
@@ -35,7 +35,9 @@ STEPS_PER_S_MAX = 200
 _FETCH_TIMEOUTS = 2
 
 
-def first_unmet_rule(simulation: Simulation, core: Sequence[int] | None = None) -> Unmet | None:
+def first_unmet_rule(
+    simulation: Simulation, core: Sequence[int] | None = None
+) -> UnmetRule | None:
     """Return the first unmet rule with a reason, or None.
 
     Args:
@@ -59,7 +61,7 @@ def first_unmet_rule(simulation: Simulation, core: Sequence[int] | None = None) 
 
 def _check_controller_stable(
     simulation: Simulation, model: ClusterModel, image: MetadataImage, healthy: Sequence[int]
-) -> Unmet | None:
+) -> UnmetRule | None:
     """The controller has not changed for two fetch timeouts of the quorum (L1)."""
     timeout_ms = image.static_config.controller_quorum_fetch_timeout_ms
     since_ms = simulation.now * 1000 - model.controller_since_ms
@@ -70,7 +72,7 @@ def _check_controller_stable(
 
 def _check_brokers_active(
     simulation: Simulation, model: ClusterModel, image: MetadataImage, healthy: Sequence[int]
-) -> Unmet | None:
+) -> UnmetRule | None:
     """Every healthy broker is unfenced, and has applied all committed metadata (L2)."""
     for broker in healthy:
         living = model.brokers.get(broker)
@@ -101,7 +103,7 @@ def _check_partition_recovered(
     name: TopicPartition,
     state: PartitionImage,
     healthy: Sequence[int],
-) -> Unmet | None:
+) -> UnmetRule | None:
     """A healthy broker leads the partition, and its reassignment has ended (L3, L8).
 
     The healthy replicas are in sync and have the same offsets (L4).
@@ -133,7 +135,7 @@ def _check_offsets_equal(
     state: PartitionImage,
     wanted: Sequence[int],
     where: str,
-) -> Unmet | None:
+) -> UnmetRule | None:
     """The healthy replicas have one log end offset, and their high watermarks are at it (L4).
 
     The partitions of group state are exempt while members commit continuously.
@@ -189,7 +191,7 @@ def check_disks_repaired(simulation: Simulation) -> str | None:
     return None
 
 
-def check_replicas_equal(simulation: Simulation) -> Unmet | None:
+def check_replicas_equal(simulation: Simulation) -> UnmetRule | None:
     """Return which replicas lack records or differ (R20, R21), or None."""
     model = simulation.invariants.model
     image = model.image
@@ -204,7 +206,7 @@ def check_replicas_equal(simulation: Simulation) -> Unmet | None:
             continue
         missing = _check_committed_records_exist(partition)
         if missing is not None:
-            return "R20", Problem(missing, name, partition.true_watermark - 1)
+            return "R20", Problem(missing, name, partition.surviving_committed_end - 1)
         # Replicas compact at different times. Below the gaps only the newest values are equal.
         start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
         first_broker, first = present[0]
@@ -222,7 +224,7 @@ def check_replicas_equal(simulation: Simulation) -> Unmet | None:
             ):
                 text = f"{name} differs between the brokers {first_broker} and {broker}"
                 return "R21", Problem(text, name)
-            may_differ = model.forgets_producers or partition.given_up
+            may_differ = model.may_expire_producers or partition.given_up
             if not may_differ and _producer_states_from(log, start) != _producer_states_from(
                 first, start
             ):
@@ -243,12 +245,14 @@ def _newest_values_from(log: PartitionLog, start: Offset) -> dict[bytes, tuple[O
     return {key: newest for key, newest in newest_values(log).items() if newest[0] >= start}
 
 
-def _check_committed_records_exist(expected: PartitionModel) -> str | None:
+def _check_committed_records_exist(partition_model: PartitionModel) -> str | None:
     """Return the problem if no replica has all committed records (R20), or None."""
-    last = expected.committed_below(expected.true_watermark)
-    if last is None or any(chain.holds(last) for chain in expected.chains.values()):
+    last = partition_model.last_committed_batch_below(partition_model.surviving_committed_end)
+    if last is None or any(chain.holds(last) for chain in partition_model.chains.values()):
         return None
-    return f"{expected.name}: no replica has all committed records up to {last.next_offset}"
+    return (
+        f"{partition_model.name}: no replica has all committed records up to {last.next_offset}"
+    )
 
 
 def _log_bytes_from(log: PartitionLog, start: int) -> bytes:

@@ -20,28 +20,31 @@ from minikafka.sim.rules.invariants import (
 
 
 @check("S6", "opened")
-def _damage_shortens_no_log(opened: OpenEvent) -> str | None:
+def _check_damage_shortens_no_log(open_event: OpenEvent) -> str | None:
     """After a clean shutdown a log has its end offset, whatever has happened to its files.
 
     A shorter log that leads makes the other replicas remove their records.
     """
-    end = opened.expected.closed_at.get(opened.broker, 0)
-    if opened.log.log_end_offset < end and not opened.expected.internal:
+    end = open_event.expected.closed_at.get(open_event.broker, 0)
+    if open_event.log.log_end_offset < end and not open_event.expected.internal:
         return (
-            f"broker {opened.broker} had closed {opened.expected.name} at offset {end}, but "
-            f"opens it with an end of {opened.log.log_end_offset}"
+            f"broker {open_event.broker} had closed {open_event.expected.name} at offset {end}, but "
+            f"opens it with an end of {open_event.log.log_end_offset}"
         )
     return None
 
 
 @check("S6", "started")
-def _damage_leaves_a_shutdown_clean(started: StartEvent) -> str | None:
+def _check_damage_leaves_a_shutdown_clean(start_event: StartEvent) -> str | None:
     """A broker with a damaged log registers as after the clean shutdown that it had.
 
     Otherwise it leaves the ELR of its intact partitions, whose last good copy it may have.
     """
-    broker = started.broker
-    if broker.node_id in started.model.damaged and broker.lifecycle.previous_broker_epoch < 0:
+    broker = start_event.broker
+    if (
+        broker.node_id in start_event.model.damaged
+        and broker.lifecycle.previous_broker_epoch < 0
+    ):
         return (
             f"broker {broker.node_id} counts its shutdown as unclean because of a damaged log"
         )
@@ -49,21 +52,21 @@ def _damage_leaves_a_shutdown_clean(started: StartEvent) -> str | None:
 
 
 @check("S6", "filled")
-def _repair_restores_the_same_batches(filled: RepairEvent) -> str | None:
+def _check_repair_restores_the_same_batches(repair_event: RepairEvent) -> str | None:
     """A repair copies the batches that the log had, and none of another history."""
-    for batch in filled.batches:
-        is_compacted = batch.base_offset < filled.expected.compacted_below
-        if not filled.chain.has_batch(batch, is_compacted=is_compacted):
+    for batch in repair_event.batches:
+        is_compacted = batch.base_offset < repair_event.expected.compacted_below
+        if not repair_event.chain.has_batch(batch, is_compacted=is_compacted):
             return (
-                f"broker {filled.broker} repairs {filled.expected.name} with {batch!r}, but had "
-                f"{filled.chain.at(batch.base_offset)}"
+                f"broker {repair_event.broker} repairs {repair_event.expected.name} with {batch!r}, but had "
+                f"{repair_event.chain.at(batch.base_offset)}"
             )
     return None
 
 
 @check("S7", "applied")
 @check("S7", "truncated")
-def _files_of_users_stay(event: ApplyEvent | Replica) -> str | None:
+def _check_user_files_are_not_deleted(event: ApplyEvent | Replica) -> str | None:
     """A broker deletes and changes only files that it has written."""
     for name, (size, present_size) in event.model.user_files.get(event.broker, {}).items():
         if present_size() != size:
@@ -75,7 +78,7 @@ def _files_of_users_stay(event: ApplyEvent | Replica) -> str | None:
 
 
 @check("S8", "truncated")
-def _removed_records_are_set_aside(replica: Replica) -> str | None:
+def _check_removed_records_are_set_aside(replica: Replica) -> str | None:
     """The batches that a truncation removes are still on the disk, unless they had expired."""
     disk = replica.model.files.get(replica.broker)
     expected = replica.expected
@@ -107,7 +110,7 @@ def _removed_records_are_set_aside(replica: Replica) -> str | None:
 
 
 @check("S9", "led")
-def _backup_does_not_lead(replica: Replica) -> str | None:
+def _check_replica_restored_from_backup_does_not_lead(replica: Replica) -> str | None:
     """A broker with an old backup leads only with the committed records that other replicas have."""
     expected = replica.expected
     chain = replica.chain
@@ -116,7 +119,7 @@ def _backup_does_not_lead(replica: Replica) -> str | None:
     if not is_last_resort or expected.may_have_lost or not model.is_restored(replica.broker):
         return None
     for other, copy in expected.chains.items():
-        last = expected.committed_below(copy.end)
+        last = expected.last_committed_batch_below(copy.end)
         if last is not None and copy.holds(last) and not (chain.holds(last) or copy.log.holes):
             return f"broker {replica.broker} leads {expected.name} with less than broker {other} has"
     return None

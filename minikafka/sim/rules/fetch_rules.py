@@ -22,7 +22,7 @@ CONSUMER = -1
 
 
 @check("R8", "answered", ApiKey.LIST_OFFSETS)
-def _latest_offset_never_falls(answer: Answer) -> str | None:
+def _check_latest_offset_never_falls(answer: Answer) -> str | None:
     """ListOffsets never returns a lower latest offset than in the same or an earlier epoch.
 
     Later epochs do not count, because a deposed leader may still return its stale offset. A new
@@ -92,7 +92,7 @@ class FollowerSession:
 
 
 @check("R16", "answered", ApiKey.FETCH)
-def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
+def _check_fetched_batches_continue_follower_log(answer: Answer) -> str | None:
     """A follower receives records only in its leader epoch, and if its log has not diverged."""
     if answer.request.replica_id < 0:
         return None
@@ -121,10 +121,13 @@ def _followers_read_what_continues_their_log(answer: Answer) -> str | None:
 
 
 def _find_follower_log_mismatch(
-    answer: Answer, topic_id: TopicId, asked: FetchPartition, result: FetchPartitionResponse
+    answer: Answer,
+    topic_id: TopicId,
+    fetch_partition: FetchPartition,
+    result: FetchPartitionResponse,
 ) -> str | None:
     """Return why the records do not continue the follower's log; None if they do."""
-    if asked.current_leader_epoch == COPY_EPOCH:
+    if fetch_partition.current_leader_epoch == COPY_EPOCH:
         return None  # the fetcher itself compares the copy with its log
     name = answer.broker.image.topic_names.get(topic_id)
     partition = None if name is None else answer.broker.replicas.partition((name, result.index))
@@ -136,26 +139,26 @@ def _find_follower_log_mismatch(
         )
     expected = answer.model.partition(partition.log)
     sent = f"{result.batches[0]!r} of {expected.name} from broker {answer.broker.node_id}"
-    if asked.current_leader_epoch != leader.leader_epoch:
+    if fetch_partition.current_leader_epoch != leader.leader_epoch:
         return (
             f"{sent} in epoch {leader.leader_epoch}, but the request had epoch "
-            f"{asked.current_leader_epoch}"
+            f"{fetch_partition.current_leader_epoch}"
         )
-    if asked.fetch_offset <= partition.log.log_start_offset:
+    if fetch_partition.fetch_offset <= partition.log.log_start_offset:
         # The preceding record and its epoch are deleted. A follower that led in an epoch
         # without records sends that epoch, and has nothing to truncate.
         return None
-    before = expected.chains[answer.broker.node_id].at(asked.fetch_offset - 1)
-    if before is not None and asked.last_fetched_epoch not in (before.epoch, -1):
+    before = expected.chains[answer.broker.node_id].at(fetch_partition.fetch_offset - 1)
+    if before is not None and fetch_partition.last_fetched_epoch not in (before.epoch, -1):
         return (
-            f"{sent}, where offset {asked.fetch_offset} follows epoch {before.epoch}; in "
-            f"the follower's log it follows epoch {asked.last_fetched_epoch}"
+            f"{sent}, where offset {fetch_partition.fetch_offset} follows epoch {before.epoch}; in "
+            f"the follower's log it follows epoch {fetch_partition.last_fetched_epoch}"
         )
     return None
 
 
 @check("W3", "answered", ApiKey.PRODUCE, ApiKey.FETCH)
-def _only_the_named_leader_responds(answer: Answer) -> str | None:
+def _check_only_the_named_leader_responds(answer: Answer) -> str | None:
     """A broker serves Produce and Fetch as leader only if its applied metadata names it."""
     if answer.response is None:
         return None

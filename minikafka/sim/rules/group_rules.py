@@ -32,7 +32,7 @@ def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenGroup, Cla
 
 
 @check("G1", "coordinated")
-def _generations_only_grow(event: GroupEvent) -> str | None:
+def _check_generations_only_grow(event: GroupEvent) -> str | None:
     """Each rebalance ends in a later generation.
 
     A new coordinator does not start below a generation whose assignment a member has received.
@@ -64,7 +64,7 @@ def _generations_only_grow(event: GroupEvent) -> str | None:
 
 
 @check("G3", "commanded")
-def _only_the_present_generation_commits(event: CommandEvent) -> str | None:
+def _check_only_the_present_generation_commits(event: CommandEvent) -> str | None:
     """Only members of the current generation commit offsets.
 
     A client may commit with generation -1 if the group has no members, or in a transaction
@@ -94,7 +94,7 @@ def _only_the_present_generation_commits(event: CommandEvent) -> str | None:
 
 
 @check("G5", "coordinated")
-def _members_have_joined_their_generation(event: GroupEvent) -> str | None:
+def _check_members_have_joined_their_generation(event: GroupEvent) -> str | None:
     """Each member of a new generation has joined it, and so has revoked its partitions.
 
     Static members are exempt: they stay in the group without joining (KIP-345).
@@ -120,7 +120,7 @@ def _members_have_joined_their_generation(event: GroupEvent) -> str | None:
 
 
 @check("G6", "coordinated")
-def _members_are_not_removed_early(event: GroupEvent) -> str | None:
+def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
     """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
         return None
@@ -180,7 +180,7 @@ def _explain_early_removal(
 
 
 @check("G7", "coordinated")
-def _instance_ids_have_one_holder(event: GroupEvent) -> str | None:
+def _check_instance_ids_have_one_holder(event: GroupEvent) -> str | None:
     """No two members have the same group.instance.id (KIP-345)."""
     if not event.latest:
         return None
@@ -201,7 +201,7 @@ def _instance_ids_have_one_holder(event: GroupEvent) -> str | None:
 
 
 @check("G7", "commanded")
-def _replaced_members_are_fenced(event: CommandEvent) -> str | None:
+def _check_replaced_members_are_fenced(event: CommandEvent) -> str | None:
     """The coordinator rejects heartbeats and commits of an instance id's previous holder."""
     command = event.command
     if not event.latest or not isinstance(command, (Heartbeat, CommitOffsets)):
@@ -216,7 +216,7 @@ def _replaced_members_are_fenced(event: CommandEvent) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
+def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     """A group with members loses no offset of a subscribed topic, and none in a rebalance."""
     if event.decision is None or not event.latest:
         return None
@@ -240,7 +240,7 @@ def _offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
 
 
 @check("G8", "coordinated")
-def _offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
+def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
     """Offsets expire only after their group has been empty for the retention time (KIP-211)."""
     decision = event.decision
     if decision is None or decision.result is not None or not event.latest:
@@ -271,7 +271,7 @@ def _offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
 
 
 @check("L7", "coordinated")
-def _assignments_arrive_in_time(event: GroupEvent) -> str | None:
+def _check_assignments_arrive_in_time(event: GroupEvent) -> str | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.waiting_count:
         return None

@@ -91,58 +91,63 @@ class InvariantObserver:
 
     def opened(self, log: PartitionLog) -> None:
         """Compare the log on the disk with the log before the crash."""
-        expected = self._model.partition(log)
-        old = expected.chains.get(self._id)
+        partition_model = self._model.partition(log)
+        old = partition_model.chains.get(self._id)
         start = log.segments[0].base_offset
-        root_hash = expected.root_hash(start, old)
+        root_hash = partition_model.root_hash(start, old)
         losses = self._model.disk_losses(self._id)
-        chain = expected.chains[self._id] = Chain(log, start, root_hash, losses)
+        chain = partition_model.chains[self._id] = Chain(log, start, root_hash, losses)
         if old is not None:
             chain.earlier_watermark = max(old.earlier_watermark, old.log.high_watermark)
         batches, damaged = readable_batches(log)
-        self._append_and_check(log, expected, chain, batches, old)
+        self._append_and_check(log, partition_model, chain, batches, old)
         if damaged and old is not None:
             # The log still stands for the damaged records: the broker copies them later.
             chain.restore_unreadable_entries(old, log.log_end_offset)
             if chain.end >= old.end:
                 chain.disk_losses -= 1
-        self._run_checks("opened", OpenEvent(self._id, log, expected, chain, old))
-        expected.kept.pop(self._id, None)
+        self._run_checks("opened", OpenEvent(self._id, log, partition_model, chain, old))
+        partition_model.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
-            expected.note_loss(self._id, chain.end, old.end)
+            partition_model.note_loss(self._id, chain.end, old.end)
         if (
             old is not None
             and losses > old.disk_losses
             and _may_lack_earlier_records(log, old.log)
         ):
-            expected.note_loss(self._id, 0, old.end)
+            partition_model.note_loss(self._id, 0, old.end)
         if losses and (disk := self._model.files.get(self._id)) is not None:
             if disk.content(missing_records_file(log.name)):
-                expected.note_loss(self._id, 0, chain.end)  # as a follower, it starts again
+                partition_model.note_loss(
+                    self._id, 0, chain.end
+                )  # as a follower, it starts again
             for hole in log.holes[:1]:
                 if hole.start <= log.log_start_offset and not any(
                     map(disk.content, hole.files)
                 ):
-                    expected.lose_only_copies(chain, hole.start, hole.end)
+                    partition_model.permit_loss_of_sole_copies(chain, hole.start, hole.end)
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
-        expected = self._model.partition(log)
-        chain = expected.chains[self._id]
+        partition_model = self._model.partition(log)
+        chain = partition_model.chains[self._id]
         before = chain.end
         had_any = bool(chain.entries)
         self._append_and_check(
-            log, expected, chain, batches, self._leaders_chain(log, expected)
+            log, partition_model, chain, batches, self._leaders_chain(log, partition_model)
         )
-        if had_any and lacks_any_offset(expected.forgotten, batches, before, chain.end):
-            expected.revived = True
-        if self._id in expected.losses and chain.end >= expected.true_watermark:
-            del expected.losses[self._id]
+        if had_any and lacks_any_offset(partition_model.forgotten, batches, before, chain.end):
+            partition_model.revived = True
+        if (
+            self._id in partition_model.losses
+            and chain.end >= partition_model.surviving_committed_end
+        ):
+            del partition_model.losses[self._id]
 
     def _append_and_check(
         self,
         log: PartitionLog,
-        expected: PartitionModel,
+        partition_model: PartitionModel,
         chain: Chain,
         batches: Sequence[Batch],
         source: Chain | None,
@@ -152,53 +157,63 @@ class InvariantObserver:
             entries = [
                 entry
                 for batch in batches
-                for entry in expected.append_to_chain(chain, batch, source)
+                for entry in partition_model.append_to_chain(chain, batch, source)
             ]
             self._run_checks(
-                "appended", self._replica_event(log, expected, chain, entries, before)
+                "appended",
+                self._build_replica_event(log, partition_model, chain, entries, before),
             )
 
-    def _leaders_chain(self, log: PartitionLog, expected: PartitionModel) -> Chain | None:
+    def _leaders_chain(
+        self, log: PartitionLog, partition_model: PartitionModel
+    ) -> Chain | None:
         """Return the log that a follower copies; None for a leader."""
         partition = self._model.hosted_partition(self._id, log)
         follower = None if partition is None else partition.follower
-        return None if follower is None else expected.chains.get(follower.leader_id)
+        return None if follower is None else partition_model.chains.get(follower.leader_id)
 
     def truncated(self, log: PartitionLog, old_end: Offset) -> None:
         """Remove truncated batches from the model and check the truncation."""
-        expected = self._model.partition(log)
-        chain = expected.chains[self._id]
+        partition_model = self._model.partition(log)
+        chain = partition_model.chains[self._id]
         removed = chain.truncate(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
             # A snapshot replaces the previous log, and may reach beyond it.
             start = log.log_end_offset
-            source = self._leaders_chain(log, expected)
-            chain.restart(start, expected.root_hash(start, source))
+            source = self._leaders_chain(log, partition_model)
+            chain.restart(start, partition_model.root_hash(start, source))
         self._run_checks(
-            "truncated", self._replica_event(log, expected, chain, removed, old_end)
+            "truncated",
+            self._build_replica_event(log, partition_model, chain, removed, old_end),
         )
 
-    def watermark_moved(self, log: PartitionLog, old: Offset) -> None:
+    def watermark_moved(self, log: PartitionLog, old_watermark: Offset) -> None:
         """Add newly committed batches to the model and check the high watermark."""
-        expected = self._model.partition(log)
-        chain = expected.chains[self._id]
-        replica = self._replica_event(log, expected, chain, (), old)
-        later = max(expected.unclean_elections, default=0)
-        if 0 <= replica.epoch < later and expected.generation < later:
+        partition_model = self._model.partition(log)
+        chain = partition_model.chains[self._id]
+        replica = self._build_replica_event(log, partition_model, chain, (), old_watermark)
+        later = max(partition_model.unclean_elections, default=0)
+        if 0 <= replica.epoch < later and partition_model.generation < later:
             # This leader has not applied the unclean election that ended its history.
-            expected.generation = later
-        if 0 <= replica.epoch < expected.generation:
-            expected.permit_deposed_leader_losses(chain.between(old, log.high_watermark))
+            partition_model.generation = later
+        if 0 <= replica.epoch < partition_model.generation:
+            partition_model.permit_deposed_leader_losses(
+                chain.between(old_watermark, log.high_watermark)
+            )
         self._run_checks("watermark", replica)
-        if replica.leads and log.high_watermark > expected.true_watermark:
-            self._record_min_isr(expected, log)
-            expected.committed += chain.between(expected.true_watermark, log.high_watermark)
+        if replica.leads and log.high_watermark > partition_model.surviving_committed_end:
+            self._record_min_isr(partition_model, log)
+            partition_model.committed += chain.between(
+                partition_model.surviving_committed_end, log.high_watermark
+            )
             try:
                 self._replay_coordinator_log(
-                    _log_without_holes(log, expected), expected, is_lossy=expected.may_have_lost
+                    _log_without_holes(log, partition_model),
+                    partition_model,
+                    is_lossy=partition_model.may_have_lost,
                 )
             except DamagedRecords:  # the only copy of these records
-                self._replay_coordinator_log(log, expected, is_lossy=True)
+                self._replay_coordinator_log(log, partition_model, is_lossy=True)
         if log.partition == METADATA_PARTITION:
             self._update_metadata_at_commit(log)
 
@@ -217,12 +232,12 @@ class InvariantObserver:
             self._update_metadata(broker, *known.apply(records, end, batches[-1].epoch))
 
     def _replay_coordinator_log(
-        self, log: PartitionLog, expected: PartitionModel, *, is_lossy: bool
+        self, log: PartitionLog, partition_model: PartitionModel, *, is_lossy: bool
     ) -> None:
         """Apply and check the newly committed records of a coordinator's partition."""
         model = self._model
         topic = log.partition.topic
-        end = expected.true_watermark
+        end = partition_model.surviving_committed_end
         if topic == OFFSETS_TOPIC:
             model.groups.apply_committed(log, end, may_have_lost=is_lossy)
         elif topic == SHARE_STATE_TOPIC:
@@ -232,26 +247,28 @@ class InvariantObserver:
             for step in model.transactions.apply_committed(log, end):
                 self._run_checks("transacted", TransactionEvent(*step[:4], model, step.idle_ms))
 
-    def _record_min_isr(self, expected: PartitionModel, log: PartitionLog) -> None:
+    def _record_min_isr(self, partition_model: PartitionModel, log: PartitionLog) -> None:
         broker = self._broker
         partition = None if broker is None else broker.replicas.partition(log.partition)
         leader = None if partition is None else partition.leader
         if leader is not None:
             known = self._model.count_isr_and_elr(log.topic_id, log.partition.partition)
-            expected.record_min_isr(expected.true_watermark, min(leader.min_isr, known))
+            partition_model.record_min_isr(
+                partition_model.surviving_committed_end, min(leader.min_isr, known)
+            )
 
     def compacted(
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
     ) -> None:
         """Check a compaction of the segments `sources`."""
-        expected = self._model.partition(log)
+        partition_model = self._model.partition(log)
         start = sources[0].base_offset
         end = sources[-1].next_offset
-        expected.compacted_below = max(expected.compacted_below, end)
-        chain = expected.chains[self._id]
+        partition_model.compacted_below = max(partition_model.compacted_below, end)
+        chain = partition_model.chains[self._id]
         chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
         assert self._broker is not None, "only a running broker compacts"
-        expected.forgotten += [
+        partition_model.forgotten += [
             record.offset for _, record in removed_newest_records(log, sources)
         ]
         event = CompactedLog(self._id, log, sources, batches, self._broker.clock, chain)
@@ -259,14 +276,14 @@ class InvariantObserver:
 
     def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
         """Check the copy that a repair has taken from a replica, which may have compacted it."""
-        expected = self._model.partition(log)
-        chain = expected.chains[self._id]
+        partition_model = self._model.partition(log)
+        chain = partition_model.chains[self._id]
         segment = next(segment for segment in log.segments if segment.next_offset > start)
         inside = takewhile(lambda batch: batch.base_offset < end, segment.batches_from(start))
         batches = [batch for batch in inside if batch.base_offset >= start]
         batches = [batch for batch in batches if not is_placeholder(batch)]
         chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
-        self._run_checks("filled", RepairEvent(self._id, expected, chain, batches))
+        self._run_checks("filled", RepairEvent(self._id, partition_model, chain, batches))
 
     def deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
@@ -274,14 +291,19 @@ class InvariantObserver:
 
     def strays_deleted(self, names: Sequence[str]) -> None:
         """Remove replicas that were reassigned while the broker was down."""
-        for expected in self._model.partitions.values():
-            if expected.name in names:
-                self._forget_replica(expected)
+        for partition_model in self._model.partitions.values():
+            if partition_model.name in names:
+                self._forget_replica(partition_model)
 
-    def _forget_replica(self, expected: PartitionModel) -> None:
-        for known in (expected.chains, expected.losses, expected.kept, expected.closed_at):
+    def _forget_replica(self, partition_model: PartitionModel) -> None:
+        for known in (
+            partition_model.chains,
+            partition_model.losses,
+            partition_model.kept,
+            partition_model.closed_at,
+        ):
             known.pop(self._id, None)
-        expected.deleted_below.pop(self._id, None)
+        partition_model.deleted_below.pop(self._id, None)
 
     def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         """Check a metadata snapshot."""
@@ -294,16 +316,16 @@ class InvariantObserver:
     def led(self, partition: Partition) -> None:
         """Check a new leader."""
         log = partition.log
-        expected = self._model.partition(log)
-        chain = expected.chains[self._id]
-        replica = self._replica_event(log, expected, chain, (), log.log_end_offset)
-        expected.leaders.setdefault(replica.epoch, self._id)
+        partition_model = self._model.partition(log)
+        chain = partition_model.chains[self._id]
+        replica = self._build_replica_event(log, partition_model, chain, (), log.log_end_offset)
+        partition_model.leaders.setdefault(replica.epoch, self._id)
         isr = () if partition.leader is None else tuple(partition.leader.isr)
         self._run_checks("led", replica._replace(isr=isr))
-        expected.begun.setdefault(replica.epoch, expected.true_watermark)
+        partition_model.begun.setdefault(replica.epoch, partition_model.surviving_committed_end)
         if log.partition.topic == TRANSACTIONS_TOPIC:
             # A new coordinator acts on its loaded state before the high watermark moves again.
-            self._model.transactions.note_loss(may_have_lost=expected.may_have_lost)
+            self._model.transactions.note_loss(may_have_lost=partition_model.may_have_lost)
 
     def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Store the newest committed metadata and check it."""
@@ -343,8 +365,8 @@ class InvariantObserver:
         now_ms: int,
     ) -> None:
         """Check the ISR that a leader requests."""
-        expected = self._model.partition(partition.log)
-        event = IsrConsidered(self._id, expected, leader, change, now_ms, self._model)
+        partition_model = self._model.partition(partition.log)
+        event = IsrConsidered(self._id, partition_model, leader, change, now_ms, self._model)
         self._run_checks("isr", event)
 
     def end_asked(self, command: EndTransaction) -> None:
@@ -445,10 +467,10 @@ class InvariantObserver:
     def _run_checks(self, hook: Hook, event: object) -> None:
         self._invariants.run(hook, event)
 
-    def _replica_event(
+    def _build_replica_event(
         self,
         log: PartitionLog,
-        expected: PartitionModel,
+        partition_model: PartitionModel,
         chain: Chain,
         entries: Sequence[Entry],
         before: Offset,
@@ -457,7 +479,16 @@ class InvariantObserver:
         leader = None if partition is None else partition.leader
         epoch = -1 if leader is None else leader.leader_epoch
         return Replica(
-            self._id, log, expected, chain, epoch, entries, before, (), partition, self._model
+            self._id,
+            log,
+            partition_model,
+            chain,
+            epoch,
+            entries,
+            before,
+            (),
+            partition,
+            self._model,
         )
 
     def _partition_of_log(self, log: PartitionLog) -> Partition | None:
@@ -467,11 +498,11 @@ class InvariantObserver:
         return None if partition is None or partition.log is not log else partition
 
 
-def _log_without_holes(log: PartitionLog, expected: PartitionModel) -> PartitionLog:
+def _log_without_holes(log: PartitionLog, partition_model: PartitionModel) -> PartitionLog:
     """Return the log; if it has holes, that of another replica with the committed records."""
-    if log.holes and expected.committed:
-        for chain in expected.chains.values():
-            if not chain.log.holes and chain.holds(expected.committed[-1]):
+    if log.holes and partition_model.committed:
+        for chain in partition_model.chains.values():
+            if not chain.log.holes and chain.holds(partition_model.committed[-1]):
                 return chain.log
     return log
 

@@ -295,7 +295,7 @@ class Responder(NamedTuple):
         return self.epoch >= self.offsets.epoch
 
 
-def responder_of(answer: Answer, group_id: str) -> Responder | None:
+def responding_coordinator(answer: Answer, group_id: str) -> Responder | None:
     """Return the coordinator that responds for a group.
 
     Return None if the broker has no replica of the group's partition, or after a permitted

@@ -20,7 +20,7 @@ from minikafka.sim.rules.subjects import Problem
 
 
 @check("R1", "appended")
-def _log_matching(replica: Replica) -> str | None:
+def _check_log_matching(replica: Replica) -> str | None:
     """An offset and an epoch identify one batch and all batches before it, on all replicas."""
     known = replica.expected.entries
     for entry in replica.entries:
@@ -38,7 +38,7 @@ def _log_matching(replica: Replica) -> str | None:
 
 
 @check("R14", "appended")
-def _gapless_offsets(replica: Replica) -> str | None:
+def _check_gapless_offsets(replica: Replica) -> str | None:
     """Offsets have no gaps except from compaction. Leader epochs never decrease along a log."""
     entries = replica.chain.entries
     first = len(entries) - len(replica.entries)
@@ -57,13 +57,13 @@ def _gapless_offsets(replica: Replica) -> str | None:
 
 
 @check("R2", "watermark")
-def _committed_prefix_agreement(replica: Replica) -> str | None:
+def _check_committed_prefix_agreement(replica: Replica) -> str | None:
     """Below its high watermark, a replica's log equals the committed log."""
     if not replica.leads and not _is_current_follower(replica):
         return None
     expected = replica.expected
     watermark = replica.log.high_watermark
-    agreed = expected.committed_below(watermark)
+    agreed = expected.last_committed_batch_below(watermark)
     if agreed is not None and not replica.chain.holds(agreed):
         return Problem(
             f"broker {replica.broker} moves the high watermark of {expected.name} to "
@@ -95,7 +95,7 @@ def _is_current_follower(replica: Replica) -> bool:
 @check("R7", "watermark")
 @check("R7", "truncated")
 @check("R7", "appended")
-def _offsets_in_order(replica: Replica) -> str | None:
+def _check_offsets_in_order(replica: Replica) -> str | None:
     """Log start offset <= high watermark <= log end offset."""
     log = replica.log
     if not log.log_start_offset <= log.high_watermark <= log.log_end_offset:
@@ -108,7 +108,7 @@ def _offsets_in_order(replica: Replica) -> str | None:
 
 
 @check("R7", "watermark")
-def _leader_watermark_never_falls(replica: Replica) -> str | None:
+def _check_leader_watermark_never_falls(replica: Replica) -> str | None:
     """In one leader epoch the leader's high watermark only grows."""
     if not replica.leads:
         return None
@@ -126,7 +126,7 @@ def _leader_watermark_never_falls(replica: Replica) -> str | None:
 
 
 @check("R3", "led")
-def _leader_completeness(replica: Replica) -> str | None:
+def _check_leader_completeness(replica: Replica) -> str | None:
     """A new leader has every committed record, unless the loss is permitted.
 
     A permitted loss needs an unclean election: a leader from the ISR or the ELR loses nothing
@@ -141,12 +141,12 @@ def _leader_completeness(replica: Replica) -> str | None:
         expected.drop_lost_commits(chain, replica.epoch)
         return None
     # `Chain.holds` is True for records before the log's start, even if a disk has lost them.
-    first = expected.lost_with_first_file(replica.broker)
+    first = expected.batches_lost_with_first_segment(replica.broker)
     if first and _loss_is_permitted(replica, first):
         expected.permit_loss(first)
     # A broker that applies its election after the next one lacks the later leader's records.
     watermark = expected.committed_end_at_epoch(replica.epoch)
-    last = expected.committed_below(watermark)
+    last = expected.last_committed_batch_below(watermark)
     if last is None or chain.holds(last) or not replica.leads:
         return None
     missing = [entry for entry in expected.committed if not chain.holds(entry)]
@@ -176,11 +176,11 @@ def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
         return False
     if reason != LAST_KNOWN_LEADER:
         return True
-    return all(expected.failures_left(entry) <= 0 for entry in missing)
+    return all(expected.failures_until_loss_permitted(entry) <= 0 for entry in missing)
 
 
 @check("R13", "truncated")
-def _truncation_keeps_committed_records(replica: Replica) -> str | None:
+def _check_truncation_keeps_committed_records(replica: Replica) -> str | None:
     """A truncation removes no committed record, unless the disk had lost data.
 
     In the metadata log it may remove records that were committed in a later epoch than the
@@ -188,11 +188,11 @@ def _truncation_keeps_committed_records(replica: Replica) -> str | None:
     """
     expected = replica.expected
     living = replica.model.brokers.get(replica.broker)
-    if not replica.entries or expected.disk_lost(replica.broker, replica.entries[0]):
+    if not replica.entries or expected.has_disk_lost_batch(replica.broker, replica.entries[0]):
         return None
     first = replica.entries[0]
     end = first.next_offset
-    committed = expected.true_watermark
+    committed = expected.surviving_committed_end
     if expected.internal and living is not None:
         committed = expected.committed_end_at_epoch(living.quorum.machine.epoch)
     if end <= committed and expected.committed_hash(end) == first.prefix_hash:
@@ -223,7 +223,7 @@ def _record_low_watermark(answer: Answer) -> None:
 
 
 @check("R22", "led")
-def _deleted_records_stay_deleted(replica: Replica) -> str | None:
+def _check_deleted_records_stay_deleted(replica: Replica) -> str | None:
     """A new leader does not start below a deletion that was confirmed while it was in sync."""
     expected = replica.expected
     start = replica.log.log_start_offset
@@ -238,13 +238,13 @@ def _deleted_records_stay_deleted(replica: Replica) -> str | None:
 
 @check("R15", "truncated")
 @check("R15", "led")
-def _epoch_cache_matches_batches(replica: Replica) -> str | None:
+def _check_epoch_cache_matches_batches(replica: Replica) -> str | None:
     """The epoch cache matches the batches. Only a leader's last epoch may have no batch."""
     return _check_epoch_cache(replica.broker, replica.log, led=replica.epoch >= 0)
 
 
 @check("R15", "appended")
-def _new_epochs_enter_epoch_cache(replica: Replica) -> str | None:
+def _check_new_epochs_enter_epoch_cache(replica: Replica) -> str | None:
     """The first batch of an epoch adds the epoch and its start offset to the epoch cache."""
     first = len(replica.chain.entries) - len(replica.entries)
     before = replica.chain.entries[first - 1].epoch if first else -1
@@ -254,7 +254,7 @@ def _new_epochs_enter_epoch_cache(replica: Replica) -> str | None:
 
 
 @check("R15", "isr")
-def _leaders_know_their_epoch(event: IsrConsidered) -> str | None:
+def _check_leaders_know_their_epoch(event: IsrConsidered) -> str | None:
     """A leader has its epoch in the epoch cache, also before its first batch (KAFKA-7415)."""
     leader = event.leader
     if leader.log.last_epoch == leader.leader_epoch:
@@ -266,9 +266,9 @@ def _leaders_know_their_epoch(event: IsrConsidered) -> str | None:
 
 
 @check("R15", "opened")
-def _epochs_are_recovered(opened: OpenEvent) -> str | None:
+def _check_epochs_are_recovered(open_event: OpenEvent) -> str | None:
     """The epoch cache of a recovered log matches its batches."""
-    return _check_epoch_cache(opened.broker, opened.log, led=False)
+    return _check_epoch_cache(open_event.broker, open_event.log, led=False)
 
 
 def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | None:
@@ -289,68 +289,68 @@ def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str
 
 
 @check("R7", "opened")
-def _restart_does_not_raise_watermark(opened: OpenEvent) -> str | None:
+def _check_restart_does_not_raise_watermark(open_event: OpenEvent) -> str | None:
     """A restart does not raise the high watermark of a replica.
 
     The checkpoint can be that of an earlier process, if the last one lost committed records and
     copied them again.
     """
-    log = opened.log
-    known = 0 if opened.old is None else opened.old.log.high_watermark
-    last = opened.expected.committed_below(
-        min(log.high_watermark, opened.chain.earlier_watermark)
+    log = open_event.log
+    known = 0 if open_event.old is None else open_event.old.log.high_watermark
+    last = open_event.expected.last_committed_batch_below(
+        min(log.high_watermark, open_event.chain.earlier_watermark)
     )
-    if last is not None and opened.chain.holds(last):
+    if last is not None and open_event.chain.holds(last):
         known = max(known, last.next_offset)
     if log.high_watermark > max(known, log.log_start_offset):
         return (
-            f"broker {opened.broker} starts {opened.expected.name} with high watermark "
+            f"broker {open_event.broker} starts {open_event.expected.name} with high watermark "
             f"{log.high_watermark}, but had stored {known}"
         )
     return None
 
 
 @check("C11", "opened")
-def _opened_log_matches_topic_id(opened: OpenEvent) -> str | None:
+def _check_opened_log_matches_topic_id(open_event: OpenEvent) -> str | None:
     """A broker opens only records that it has written under the same topic id (KIP-516)."""
-    if opened.old is None and opened.chain.entries:
+    if open_event.old is None and open_event.chain.entries:
         return (
-            f"broker {opened.broker} opens {opened.expected.name} of topic "
-            f"{opened.log.topic_id} with records up to {opened.chain.end} that it never "
+            f"broker {open_event.broker} opens {open_event.expected.name} of topic "
+            f"{open_event.log.topic_id} with records up to {open_event.chain.end} that it never "
             "wrote"
         )
     return None
 
 
 @check("S2", "opened")
-def _recovered_batches_are_valid(opened: OpenEvent) -> str | None:
+def _check_recovered_batches_are_valid(open_event: OpenEvent) -> str | None:
     """A broker loads no torn or corrupt batch from its disk."""
-    for segment in opened.log.segments:
+    for segment in open_event.log.segments:
         for batch in segment.all_batches():
             try:
                 check_crc(batch)
             except KafkaError as error:
                 return (
-                    f"broker {opened.broker} opens {opened.expected.name} with an invalid batch: "
+                    f"broker {open_event.broker} opens {open_event.expected.name} with an invalid batch: "
                     f"{error}"
                 )
     return None
 
 
 @check("S3", "opened")
-def _written_batches_survive_a_restart(opened: OpenEvent) -> str | None:
+def _check_written_batches_survive_a_restart(open_event: OpenEvent) -> str | None:
     """A process that ends loses nothing it has written, unless its disk does."""
-    old = opened.old
-    chain = opened.chain
+    old = open_event.old
+    chain = open_event.chain
     if old is not None and chain.end < old.end and chain.disk_losses == old.disk_losses:
         return (
-            f"broker {opened.broker} had written {opened.expected.name} up to {old.end}, "
+            f"broker {open_event.broker} had written {open_event.expected.name} up to {old.end}, "
             f"but opens it with an end of {chain.end}"
         )
-    kept = opened.expected.kept.get(opened.broker, 0)
-    if chain.end < kept and not opened.expected.compacted_below:
+    kept = open_event.expected.kept.get(open_event.broker, 0)
+    if chain.end < kept and not open_event.expected.compacted_below:
         return (
-            f"broker {opened.broker} opens {opened.expected.name} with an end of {chain.end}, "
+            f"broker {open_event.broker} opens {open_event.expected.name} with an end of {chain.end}, "
             f"but its disk has lost nothing below {kept}"
         )
     return None

@@ -12,18 +12,18 @@ from minikafka.core.metadata.metadata_records import PartitionChanged, Partition
 from minikafka.sim.rules.invariants import ApplyEvent, check
 
 if TYPE_CHECKING:
-    from minikafka.sim.model.metadata_history import Recorded
+    from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
 @check("C2", "recorded")
-def _leader_isr_and_elr_are_consistent(recorded: Recorded) -> str | None:
+def _check_leader_isr_and_elr_are_consistent(metadata_event: MetadataRecordEvent) -> str | None:
     """The leader, if any, is in the ISR. ISR and ELR are disjoint subsets of the replicas.
 
     The ELR is empty while the ISR has min.insync.replicas members (KIP-966). The configs and
     the replicas at the time of the record count.
     """
-    record = recorded.record
-    image = recorded.after
+    record = metadata_event.record
+    image = metadata_event.after
     if not isinstance(record, (PartitionCreated, PartitionChanged)):
         return None
     topic = image.topic_by_id(record.topic_id)
@@ -51,24 +51,24 @@ def _leader_isr_and_elr_are_consistent(recorded: Recorded) -> str | None:
 
 
 @check("C3", "applied")
-def _isr_is_alive(applied: ApplyEvent) -> str | None:
+def _check_isr_members_are_alive(apply_event: ApplyEvent) -> str | None:
     """No member of an ISR is fenced or shutting down, not even the last one."""
-    for name, partition in _partitions_to_check(applied):
-        dead = [member for member in partition.isr if not _is_alive(applied.image, member)]
+    for name, partition in _partitions_to_check(apply_event):
+        dead = [member for member in partition.isr if not _is_alive(apply_event.image, member)]
         if dead:
             return (
-                f"broker {applied.broker} applied {name} with ISR {partition.isr}, but {dead} "
+                f"broker {apply_event.broker} applied {name} with ISR {partition.isr}, but {dead} "
                 "are fenced, shutting down or not registered"
             )
     return None
 
 
 def _partitions_to_check(
-    applied: ApplyEvent,
+    apply_event: ApplyEvent,
 ) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     """Yield the partitions that changed; all partitions if a broker changed."""
-    image = applied.image
-    delta = applied.delta
+    image = apply_event.image
+    delta = apply_event.delta
     names = delta.partitions_changed
     if delta.brokers_changed:
         names = image.full_delta().partitions_changed

@@ -20,7 +20,13 @@ from minikafka.core.wire.primitives import FrameError, read_legacy_count, read_l
 from minikafka.core.wire.shapes import optional
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.group_model import OffsetsModel
-from minikafka.sim.rules.invariants import Answer, GroupEvent, Responder, check, responder_of
+from minikafka.sim.rules.invariants import (
+    Answer,
+    GroupEvent,
+    Responder,
+    check,
+    responding_coordinator,
+)
 from minikafka.sim.rules.subjects import Problem
 
 _INDEX = struct.Struct(">i")
@@ -30,7 +36,7 @@ _INDEX = struct.Struct(">i")
 
 
 @check("G1", "answered", ApiKey.SYNC_GROUP)
-def _note_generation(answer: Answer) -> str | None:
+def _record_synced_generation(answer: Answer) -> str | None:
     """Store the generation of a delivered assignment. The group must not fall below it."""
     responder = _successful_sync_responder(answer)
     if responder is not None:
@@ -43,11 +49,11 @@ def _successful_sync_responder(answer: Answer) -> Responder | None:
     """Return the coordinator that sends an assignment; None for any other response."""
     if answer.response["error_code"] != ErrorCode.NONE:
         return None
-    return responder_of(answer, answer.request.group_id)
+    return responding_coordinator(answer, answer.request.group_id)
 
 
 @check("G2", "answered", ApiKey.SYNC_GROUP)
-def _partitions_have_one_owner(answer: Answer) -> str | None:
+def _check_partitions_have_one_owner(answer: Answer) -> str | None:
     """Each member receives the assignment from the group's leader, and no partition is shared.
 
     The rule holds within one generation.
@@ -99,7 +105,7 @@ def assigned_partitions(assignment: bytes) -> Iterator[tuple[str, int]]:
 
 
 @check("G9", "answered", ApiKey.JOIN_GROUP)
-def _leader_knows_all_members(answer: Answer) -> str | None:
+def _check_leader_knows_all_members(answer: Answer) -> str | None:
     """A generation has one leader, which receives the list of all members that joined it.
 
     Static members are exempt: one that rejoins gets the previous leader, whose list has its
@@ -109,7 +115,7 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
     response = answer.response
     if response["error_code"] != ErrorCode.NONE:
         return None
-    responder = responder_of(answer, request.group_id)
+    responder = responding_coordinator(answer, request.group_id)
     if responder is None or optional(request, "group_instance_id", None) is not None:
         return None
     history = responder.offsets.history(request.group_id)
@@ -132,13 +138,13 @@ def _leader_knows_all_members(answer: Answer) -> str | None:
 
 
 @check("G16", "answered", ApiKey.JOIN_GROUP)
-def _subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
+def _check_subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
     """A member with a changed subscription gets a new generation, whose leader receives it."""
     request = answer.request
     response = answer.response
     if response["error_code"] != ErrorCode.NONE:
         return None
-    responder = responder_of(answer, request.group_id)
+    responder = responding_coordinator(answer, request.group_id)
     generation = response["generation_id"]
     if responder is None or not response["leader"]:  # a group of the consumer protocol has none
         return None
@@ -166,7 +172,7 @@ def _has_static_members(responder: Responder, group_id: str) -> bool:
 
 
 @check("G4", "coordinated")
-def _new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
+def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
@@ -185,7 +191,7 @@ def _new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
 
 
 @check("G4", "coordinated")
-def _only_what_is_committed_is_shown(event: GroupEvent) -> str | None:
+def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
     """The offsets that a coordinator would return now are in the committed log."""
     if not event.latest or event.decision is None or not event.decision.records:
         return None
@@ -214,7 +220,7 @@ def _offset_as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
 
 
 @check("G4", "coordinated")
-def _responses_wait_for_commit(event: GroupEvent) -> str | None:
+def _check_responses_wait_for_commit(event: GroupEvent) -> str | None:
     """A successful response waits until the log is committed up to its decision."""
     answer = event.answer
     log = event.groups.partition.log
@@ -231,10 +237,10 @@ def _responses_wait_for_commit(event: GroupEvent) -> str | None:
 
 
 @check("G4", "answered", ApiKey.OFFSET_COMMIT)
-def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
+def _check_acknowledged_offsets_are_committed(answer: Answer) -> str | None:
     """An offset that OffsetCommit acknowledges is in the committed log."""
     request = answer.request
-    responder = responder_of(answer, request.group_id)
+    responder = responding_coordinator(answer, request.group_id)
     if responder is None:
         return None
     for asked, topic in zip(request.topics, answer.response["topics"], strict=True):
@@ -259,13 +265,13 @@ def _acknowledged_offsets_are_committed(answer: Answer) -> str | None:
 
 
 @check("G4", "answered", ApiKey.OFFSET_FETCH)
-def _offsets_that_are_read_are_the_last_committed(answer: Answer) -> str | None:
+def _check_offset_fetch_returns_last_commit(answer: Answer) -> str | None:
     """OffsetFetch returns a committed offset, not older than any returned or acknowledged one.
 
     A deposed coordinator may still return an older committed offset.
     """
     for group_id, topics in _offset_fetch_groups(answer):
-        responder = responder_of(answer, group_id)
+        responder = responding_coordinator(answer, group_id)
         if responder is None:
             continue
         for topic in topics:

@@ -103,7 +103,7 @@ def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
     later = batch
     for earlier in earlier_batches(replica.log, batch):
         is_open = earlier.is_transactional and not earlier.is_control
-        if model.image is not None and model.forgets_producers and not is_open:
+        if model.image is not None and model.may_expire_producers and not is_open:
             silent_ms = later.max_timestamp_ms - earlier.max_timestamp_ms
             if silent_ms >= model.image.broker_config().producer_id_expiration_ms:
                 return
@@ -120,7 +120,7 @@ def _appended_producer_batch(replica: Replica) -> Batch | None:
 
 
 @check("P1", "appended")
-def _sequences_have_no_gaps(replica: Replica) -> str | None:
+def _check_sequences_have_no_gaps(replica: Replica) -> str | None:
     """A leader appends the next sequence of a producer epoch, or sequence 0 of a new epoch.
 
     So no batch is in the log twice.
@@ -147,7 +147,7 @@ def _sequences_have_no_gaps(replica: Replica) -> str | None:
 
 
 @check("P3", "appended")
-def _producer_epochs_never_fall(replica: Replica) -> str | None:
+def _check_producer_epochs_never_fall(replica: Replica) -> str | None:
     """No older epoch of a producer id follows a newer one, in data batches or markers."""
     batch = _appended_producer_batch(replica)
     before = None if batch is None else next(unexpired_batches(replica, batch), None)
@@ -162,30 +162,30 @@ def _producer_epochs_never_fall(replica: Replica) -> str | None:
 
 @check("P4", "led")
 @check("P4", "truncated")
-def _producer_state_matches_log(replica: Replica) -> str | None:
+def _check_producer_state_matches_log(replica: Replica) -> str | None:
     """The producer state of a new leader, or of a truncated replica, matches its log."""
-    if replica.expected.internal or replica.model.forgets_producers:
+    if replica.expected.internal or replica.model.may_expire_producers:
         return None
     return _check_producer_state(replica.broker, replica.log, replica.expected)
 
 
 @check("P4", "opened")
-def _producers_are_recovered(opened: OpenEvent) -> str | None:
+def _check_producers_are_recovered(open_event: OpenEvent) -> str | None:
     """The producer state of a recovered log matches its batches."""
-    if opened.expected.internal:
+    if open_event.expected.internal:
         return None
-    return _check_producer_state(opened.broker, opened.log, opened.expected)
+    return _check_producer_state(open_event.broker, open_event.log, open_event.expected)
 
 
 def _check_producer_state(
-    broker: BrokerId, log: PartitionLog, expected: PartitionModel
+    broker: BrokerId, log: PartitionLog, partition_model: PartitionModel
 ) -> str | None:
     """Return how a log's producer state differs from its batches, or None.
 
     State from before the log start offset, or from compacted batches, is optional. The state
     has the last five batches of each producer. It may have those that a user has given up.
     """
-    if expected.given_up:
+    if partition_model.given_up:
         return None
     start = max(log.log_start_offset, log.gaps_below)
     in_log = _rebuild_producer_states(log.batches())
@@ -221,7 +221,7 @@ def _check_producer_state(
 
 
 @check("P5", "answered", ApiKey.PRODUCE)
-def _acknowledged_is_what_was_sent(answer: Answer) -> str | None:
+def _check_acked_batch_matches_sent_batch(answer: Answer) -> str | None:
     """The offset in a produce response holds the producer's batch, or the first copy of it."""
     if answer.response is None:
         return None
@@ -256,7 +256,7 @@ def _batch_identity(batch: Batch) -> tuple[int, int, int, int]:
 
 
 @check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
-def _producer_id_and_epoch_are_unique(answer: Answer) -> str | None:
+def _check_producer_id_and_epoch_are_unique(answer: Answer) -> str | None:
     """No two producers get the same id and epoch, except after a permitted loss."""
     if answer.response["error_code"]:
         return None

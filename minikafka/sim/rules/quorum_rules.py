@@ -31,7 +31,7 @@ from minikafka.sim.rules.invariants import (
 
 
 @check("K1", "led")
-def _one_leader_in_an_epoch(replica: Replica) -> str | None:
+def _check_one_leader_in_an_epoch(replica: Replica) -> str | None:
     """Two nodes never lead in one epoch."""
     if not replica.expected.internal:
         return None
@@ -46,7 +46,7 @@ def _one_leader_in_an_epoch(replica: Replica) -> str | None:
 
 
 @check("K10", "led")
-def _no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
+def _check_no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
     """A restarted node never leads in an epoch that its previous process led (KAFKA-10527)."""
     if not replica.expected.internal:
         return None
@@ -60,7 +60,7 @@ def _no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
 
 
 @check("K6", "watermark")
-def _committed_is_durable_on_a_majority(replica: Replica) -> str | None:
+def _check_committed_records_are_durable_on_majority(replica: Replica) -> str | None:
     """The leader's high watermark passes only records that a majority has on disk.
 
     The last record below the high watermark is from the leader's own epoch.
@@ -98,7 +98,7 @@ def _durable_end_of_voter(replica: Replica, voter: Voter) -> Offset:
 
 
 @check("K7", "answered", ApiKey.VOTE)
-def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
+def _check_one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
     """A node votes once in an epoch, and stores the vote on its disk before it responds."""
     granted = _granted_vote_request(answer)
     machine = answer.broker.quorum.machine
@@ -121,7 +121,7 @@ def _one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
 
 
 @check("K8", "answered", ApiKey.VOTE)
-def _votes_go_to_complete_logs(answer: Answer) -> str | None:
+def _check_votes_go_to_complete_logs(answer: Answer) -> str | None:
     """A candidate gets a vote only if its log is not behind the voter's."""
     granted = _granted_vote_request(answer)
     if granted is None:
@@ -138,7 +138,7 @@ def _votes_go_to_complete_logs(answer: Answer) -> str | None:
 
 
 @check("K12", "answered", ApiKey.VOTE)
-def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
+def _check_no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
     """A leader, or a follower with a live leader, grants no pre-vote (KIP-996).
 
     No node stores a pre-vote.
@@ -163,7 +163,7 @@ def _no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
 
 
 @check("K13", "appended")
-def _voters_change_one_at_a_time(replica: Replica) -> str | None:
+def _check_voters_change_one_at_a_time(replica: Replica) -> str | None:
     """Voters change one at a time, and each change is committed before the next (KIP-853).
 
     No change comes before a record of the leader's own epoch is committed. The check uses the
@@ -202,7 +202,7 @@ def _new_voters(replica: Replica) -> Iterator[tuple[Offset, VoterSet]]:
 
 
 @check("K17", "watermark")
-def _voters_are_those_of_the_log(replica: Replica) -> str | None:
+def _check_voters_are_those_of_the_log(replica: Replica) -> str | None:
     """A node uses the last voters in its log, whether they are committed or not (KIP-853)."""
     living = replica.model.brokers.get(replica.broker)
     records = replica.model.voter_records
@@ -226,20 +226,22 @@ def _voters_are_those_of_the_log(replica: Replica) -> str | None:
 
 
 @check("K14", "snapshot")
-def _snapshot_matches_its_records(made: SnapshotEvent) -> str | None:
+def _check_snapshot_matches_its_records(snapshot_event: SnapshotEvent) -> str | None:
     """A snapshot ends between log start offset and high watermark.
 
     It contains the state of the committed records below its end.
     """
-    snapshot = made.snapshot
-    log = made.broker.quorum.machine.log
-    broker = made.broker.node_id
+    snapshot = snapshot_event.snapshot
+    log = snapshot_event.broker.quorum.machine.log
+    broker = snapshot_event.broker.node_id
     if not log.log_start_offset <= snapshot.end_offset <= log.high_watermark:
         return f"broker {broker} writes {snapshot} of {log}"
-    true = made.history.after_batch.get(snapshot.end_offset)
+    true = snapshot_event.history.after_batch.get(snapshot.end_offset)
     if true is None or true.epoch != snapshot.epoch:
         return f"broker {broker} writes {snapshot}, but no batch of that epoch ends there"
-    payloads = snapshot_payloads(made.broker.quorum.machine.snapshots.batches(snapshot))
+    payloads = snapshot_payloads(
+        snapshot_event.broker.quorum.machine.snapshots.batches(snapshot)
+    )
     if [decode_record(payload) for payload in payloads] != image_records(true):
         return (
             f"broker {broker} writes {snapshot}, which differs from the state of the "
@@ -249,7 +251,7 @@ def _snapshot_matches_its_records(made: SnapshotEvent) -> str | None:
 
 
 @check("K14", "watermark")
-def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
+def _check_log_begins_with_a_snapshot(replica: Replica) -> str | None:
     """A log that does not start at 0 starts exactly at the end of a snapshot (KAFKA-14618)."""
     living = replica.model.brokers.get(replica.broker)
     if not replica.expected.internal or living is None:
@@ -268,24 +270,24 @@ def _log_begins_with_a_snapshot(replica: Replica) -> str | None:
 
 
 @check("K14", "opened")
-def _snapshots_are_whole(opened: OpenEvent) -> str | None:
+def _check_snapshots_are_whole(open_event: OpenEvent) -> str | None:
     """After any crash, a file with the name of a snapshot is a complete snapshot."""
-    log = opened.log
-    if not opened.expected.internal:
+    log = open_event.log
+    if not open_event.expected.internal:
         return None
     snapshots = SnapshotStore(log.storage, str(log.partition))
     for snapshot in snapshots.ids:
         try:
             snapshots.batches(snapshot)
         except KafkaError as error:
-            return f"node {opened.broker} has the invalid {snapshot}: {error}"
+            return f"node {open_event.broker} has the invalid {snapshot}: {error}"
     if log.log_start_offset and snapshots.latest is None:
-        return f"node {opened.broker} has no snapshot, but its log starts at {log}"
+        return f"node {open_event.broker} has no snapshot, but its log starts at {log}"
     return None
 
 
 @check("K15", "answered")
-def _leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
+def _check_leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
     """A leader resigns if no majority has fetched from it for 1.5 fetch timeouts."""
     leadership = answer.broker.quorum.machine.leadership
     if leadership is None:
@@ -302,7 +304,7 @@ def _leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
 
 
 @check("K16", "answered")
-def _leader_is_a_voter(answer: Answer) -> str | None:
+def _check_leader_is_a_voter(answer: Answer) -> str | None:
     """The leader is a voter, unless its own removal is not committed yet (KIP-853)."""
     machine = answer.broker.quorum.machine
     if machine.leadership is None or machine.is_voter:
@@ -317,17 +319,17 @@ def _leader_is_a_voter(answer: Answer) -> str | None:
 
 
 @check("K9", "started")
-def _epochs_survive_restarts(started: StartEvent) -> str | None:
+def _check_epochs_survive_restarts(start_event: StartEvent) -> str | None:
     """A node does not restart in a lower epoch than it has reported."""
-    machine = started.broker.quorum.machine
-    known = started.model.quorum_epochs.get(machine.node_id, 0)
+    machine = start_event.broker.quorum.machine
+    known = start_event.model.quorum_epochs.get(machine.node_id, 0)
     if machine.epoch < known and machine.log.last_epoch < known:
         return f"node {machine.node_id} starts in epoch {machine.epoch} after epoch {known}"
     return None
 
 
 @check("K9", "answered", ApiKey.VOTE)
-def _epochs_never_fall(answer: Answer) -> str | None:
+def _check_epochs_never_fall(answer: Answer) -> str | None:
     """A node's epoch never falls below an epoch that it has reported."""
     machine = answer.broker.quorum.machine
     known = answer.model.quorum_epochs.get(machine.node_id, 0)
@@ -337,15 +339,15 @@ def _epochs_never_fall(answer: Answer) -> str | None:
 
 
 @check("C8", "applied")
-def _applied_is_committed(applied: ApplyEvent) -> str | None:
+def _check_applied_metadata_is_committed(apply_event: ApplyEvent) -> str | None:
     """Brokers act on committed metadata only."""
-    living = applied.model.brokers.get(applied.broker)
+    living = apply_event.model.brokers.get(apply_event.broker)
     if living is None:
         return None
     committed = living.quorum.machine.high_watermark
-    if applied.image.offset > committed:
+    if apply_event.image.offset > committed:
         return (
-            f"broker {applied.broker} applies metadata below {applied.image.offset}, but "
+            f"broker {apply_event.broker} applies metadata below {apply_event.image.offset}, but "
             f"only records below {committed} are committed"
         )
     return None

@@ -38,7 +38,9 @@ class ScannedTransactions:
     aborted: list[tuple[ProducerId, Offset, Offset]] = field(default_factory=list)
     markers: list[tuple[ProducerId, Offset, bool]] = field(default_factory=list)
 
-    def abort_after(self, producer_id: ProducerId, offset: Offset) -> Offset | None:
+    def next_abort_marker_offset(
+        self, producer_id: ProducerId, offset: Offset
+    ) -> Offset | None:
         """Return the offset of a producer's next marker if that aborts; otherwise None."""
         later = (
             entry for entry in self.markers if entry[0] == producer_id and entry[1] > offset
@@ -92,7 +94,7 @@ def _read_committed_results(
 
 
 @check("T6", "answered", ApiKey.FETCH)
-def _reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
+def _check_reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
     """A read_committed consumer reads only below the last stable offset.
 
     That is the first offset of a transaction that is open, or whose marker is not committed.
@@ -122,7 +124,7 @@ def _reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
 
 
 @check("T7", "answered", ApiKey.FETCH)
-def _aborted_transactions_are_listed(answer: Answer) -> str | None:
+def _check_aborted_transactions_are_listed(answer: Answer) -> str | None:
     """A response lists all aborted transactions of its records, and none that did not abort."""
     for partition, result in _read_committed_results(answer):
         end = _fetched_end_offset(result)
@@ -134,7 +136,7 @@ def _aborted_transactions_are_listed(answer: Answer) -> str | None:
         # Compaction or retention may have removed the first batches of a listed transaction, or all.
         whole_from = max(partition.log.gaps_below, partition.log.segments[0].base_offset)
         thinned = {
-            aborted: transactions.abort_after(*aborted)
+            aborted: transactions.next_abort_marker_offset(*aborted)
             for aborted in listed
             if aborted[1] < whole_from
         }

@@ -18,15 +18,15 @@ _Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, Partiti
 """The name of a partition, its old and its new state, and its model."""
 
 
-def _partition_changes(applied: ApplyEvent) -> Iterator[_Step]:
-    before = applied.before
-    model = applied.model
+def _partition_changes(apply_event: ApplyEvent) -> Iterator[_Step]:
+    before = apply_event.before
+    model = apply_event.model
     if before is None:
         return
-    for name in applied.delta.partitions_changed:
+    for name in apply_event.delta.partitions_changed:
         old = before.partition(name)
-        new = applied.image.partition(name)
-        topic = applied.image.topics.get(name.topic)
+        new = apply_event.image.partition(name)
+        topic = apply_event.image.topics.get(name.topic)
         known = before.topics.get(name.topic)
         if old is None or new is None or topic is None or known is None:
             continue
@@ -34,19 +34,27 @@ def _partition_changes(applied: ApplyEvent) -> Iterator[_Step]:
             yield name, old, new, model.find(topic.topic_id, name.partition)
 
 
-def _lacks_committed_records(expected: PartitionModel | None, broker: BrokerId) -> bool:
+def _lacks_committed_records(partition_model: PartitionModel | None, broker: BrokerId) -> bool:
     """Return True if a replica lacks a committed record that its disk has not lost."""
-    last = None if expected is None else expected.committed_below(expected.true_watermark)
-    if expected is None or last is None or expected.disk_lost(broker, last):
+    last = (
+        None
+        if partition_model is None
+        else partition_model.last_committed_batch_below(partition_model.surviving_committed_end)
+    )
+    if (
+        partition_model is None
+        or last is None
+        or partition_model.has_disk_lost_batch(broker, last)
+    ):
         return False
-    chain = expected.chains.get(broker)
+    chain = partition_model.chains.get(broker)
     return chain is None or not chain.holds(last)
 
 
 @check("C9", "applied")
-def _reassignments_keep_committed_records(applied: ApplyEvent) -> str | None:
+def _check_reassignments_keep_committed_records(apply_event: ApplyEvent) -> str | None:
     """A reassignment ends with the awaited replicas in sync, and keeps every committed record."""
-    for name, old, new, expected in _partition_changes(applied):
+    for name, old, new, expected in _partition_changes(apply_event):
         gone = [replica for replica in old.replicas if replica not in new.replicas]
         rest = tuple(replica for replica in old.replicas if replica not in old.adding)
         if not gone or new.replicas == rest:
@@ -68,9 +76,9 @@ def _reassignments_keep_committed_records(applied: ApplyEvent) -> str | None:
 
 
 @check("R9", "applied")
-def _new_isr_members_have_committed_records(applied: ApplyEvent) -> str | None:
+def _check_new_isr_members_have_committed_records(apply_event: ApplyEvent) -> str | None:
     """A new member of the ISR has every committed record, unless its disk has lost it since."""
-    for name, old, new, expected in _partition_changes(applied):
+    for name, old, new, expected in _partition_changes(apply_event):
         for member in new.isr:
             if (
                 member not in old.isr

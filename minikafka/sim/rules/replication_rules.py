@@ -23,10 +23,12 @@ from minikafka.sim.rules.subjects import Problem
 ALL = -1
 
 
-def _lacks_entry(expected: PartitionModel, broker: BrokerId, entry: Entry) -> bool:
+def _lacks_entry(partition_model: PartitionModel, broker: BrokerId, entry: Entry) -> bool:
     """Return True if a replica lacks an entry that its disk has not lost."""
-    chain = expected.chains.get(broker)
-    return not expected.disk_lost(broker, entry) and (chain is None or not chain.holds(entry))
+    chain = partition_model.chains.get(broker)
+    return not partition_model.has_disk_lost_batch(broker, entry) and (
+        chain is None or not chain.holds(entry)
+    )
 
 
 def _is_current_broker_epoch(model: ClusterModel, broker: BrokerId, broker_epoch: int) -> bool:
@@ -39,7 +41,7 @@ def _is_current_broker_epoch(model: ClusterModel, broker: BrokerId, broker_epoch
 
 
 @check("R4", "watermark")
-def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
+def _check_isr_and_elr_hold_newly_committed_records(replica: Replica) -> str | None:
     """Every member of ISR and ELR has the records that the high watermark passes."""
     if not replica.leads or replica.expected.internal:
         return None
@@ -53,21 +55,21 @@ def _candidates_hold_what_becomes_committed(replica: Replica) -> str | None:
 
 
 @check("R4", "applied")
-def _candidates_hold_what_is_committed(applied: ApplyEvent) -> str | None:
+def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> str | None:
     """After a change of a partition, every member of ISR and ELR has every committed record."""
-    if not applied.newest:
+    if not apply_event.newest:
         return None
-    for name in applied.delta.partitions_changed:
-        state = applied.image.partition(name)
-        topic = applied.image.topics.get(name.topic)
+    for name in apply_event.delta.partitions_changed:
+        state = apply_event.image.partition(name)
+        topic = apply_event.image.topics.get(name.topic)
         expected = None
         if topic is not None:
-            expected = applied.model.find(topic.topic_id, name.partition)
+            expected = apply_event.model.find(topic.topic_id, name.partition)
         if state is None or expected is None or state.leader_epoch not in expected.leaders:
             # The leader has not started yet. R3 decides whether its missing records are a
             # permitted loss.
             continue
-        last = expected.committed_below(expected.true_watermark)
+        last = expected.last_committed_batch_below(expected.surviving_committed_end)
         wrong = None if last is None else _check_isr_and_elr_have_entry(expected, state, last)
         if wrong is not None:
             return wrong
@@ -75,16 +77,16 @@ def _candidates_hold_what_is_committed(applied: ApplyEvent) -> str | None:
 
 
 def _check_isr_and_elr_have_entry(
-    expected: PartitionModel, state: PartitionImage, entry: Entry
+    partition_model: PartitionModel, state: PartitionImage, entry: Entry
 ) -> str | None:
     for member in (*state.isr, *state.elr):
-        if _lacks_entry(expected, member, entry):
-            chain = expected.chains.get(member)
-            first = -1 if chain is None else expected.first_missing_offset(chain)
+        if _lacks_entry(partition_model, member, entry):
+            chain = partition_model.chains.get(member)
+            first = -1 if chain is None else partition_model.first_missing_offset(chain)
             return Problem(
-                f"broker {member} may be elected for {expected.name} (ISR {state.isr}, ELR "
+                f"broker {member} may be elected for {partition_model.name} (ISR {state.isr}, ELR "
                 f"{state.elr}), but lacks committed records below {entry.next_offset}",
-                expected.name,
+                partition_model.name,
                 entry.base_offset if first < 0 else first,
                 member,
             )
@@ -105,7 +107,7 @@ def _current_leader_and_state(
 
 
 @check("R5", "watermark")
-def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
+def _check_replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
     """When the high watermark moves, the maximal ISR contains every electable replica."""
     current = _current_leader_and_state(replica)
     if current is None:
@@ -115,19 +117,19 @@ def _replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
 
 
 @check("R5", "applied")
-def _maximal_isr_covers_new_candidates(applied: ApplyEvent) -> str | None:
+def _check_maximal_isr_covers_new_candidates(apply_event: ApplyEvent) -> str | None:
     """The controller makes no replica electable that is outside the leader's maximal ISR."""
-    if not applied.newest:
+    if not apply_event.newest:
         return None
-    for name in applied.delta.partitions_changed:
-        state = applied.image.partition(name)
-        topic = applied.image.topics.get(name.topic)
-        living = None if state is None else applied.model.brokers.get(state.leader)
+    for name in apply_event.delta.partitions_changed:
+        state = apply_event.image.partition(name)
+        topic = apply_event.image.topics.get(name.topic)
+        living = None if state is None else apply_event.model.brokers.get(state.leader)
         if state is None or topic is None or living is None:
             continue
         partition = living.replicas.partition(name)
         leader = None if partition is None else partition.leader
-        expected = applied.model.find(topic.topic_id, name.partition)
+        expected = apply_event.model.find(topic.topic_id, name.partition)
         if partition is None or leader is None or expected is None:
             continue
         if partition.topic_id == topic.topic_id and leader.leader_epoch == state.leader_epoch:
@@ -138,24 +140,24 @@ def _maximal_isr_covers_new_candidates(applied: ApplyEvent) -> str | None:
 
 
 def _check_maximal_isr_covers_candidates(
-    expected: PartitionModel, leader: PartitionLeader, state: PartitionImage
+    partition_model: PartitionModel, leader: PartitionLeader, state: PartitionImage
 ) -> str | None:
     counted = leader.maximal_isr
     candidates = state.isr if len(leader.isr) < leader.min_isr else (*state.isr, *state.elr)
     for member in candidates:
         if member not in counted:
             return Problem(
-                f"broker {leader.broker_id} leads {expected.name} with the maximal ISR "
+                f"broker {leader.broker_id} leads {partition_model.name} with the maximal ISR "
                 f"{counted}, but broker {member} may be elected (ISR {state.isr}, ELR "
                 f"{state.elr})",
-                expected.name,
+                partition_model.name,
                 broker=leader.broker_id,
             )
     return None
 
 
 @check("R6", "watermark")
-def _watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
+def _check_watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
     """The high watermark passes only records that every member of the maximal ISR has.
 
     It moves only while the ISR has at least min.insync.replicas members.
@@ -233,7 +235,7 @@ def _check_follower_broker_epochs(replica: Replica, leader: PartitionLeader) -> 
 
 
 @check("R9", "isr")
-def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
+def _check_new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     """A new ISR member has all records up to the high watermark and the epoch's start."""
     change = event.change
     leader = event.leader
@@ -276,7 +278,7 @@ def _new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
 
 
 @check("R10", "isr")
-def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
+def _check_only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
     """The leader removes a follower exactly if it was behind for replica.lag.time.max.ms."""
     leader = event.leader
     change = event.change
@@ -317,7 +319,7 @@ def _only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
 
 
 @check("R10", "isr")
-def _isr_is_what_was_recorded(event: IsrConsidered) -> str | None:
+def _check_leader_isr_matches_metadata_log(event: IsrConsidered) -> str | None:
     """A leader's ISR changes only with a record of the controller."""
     living = event.model.brokers[event.broker]
     leader = event.leader
@@ -327,7 +329,7 @@ def _isr_is_what_was_recorded(event: IsrConsidered) -> str | None:
 
 
 @check("R10", "watermark")
-def _watermark_uses_committed_isr(replica: Replica) -> str | None:
+def _check_watermark_uses_committed_isr(replica: Replica) -> str | None:
     """The ISR that moves the high watermark is the one that the controller has recorded."""
     partition = replica.partition
     living = replica.model.brokers.get(replica.broker)
@@ -338,20 +340,20 @@ def _watermark_uses_committed_isr(replica: Replica) -> str | None:
 
 
 def _check_isr_matches_metadata(
-    expected: PartitionModel, state: PartitionImage | None, leader: PartitionLeader
+    partition_model: PartitionModel, state: PartitionImage | None, leader: PartitionLeader
 ) -> str | None:
     if state is None or state.partition_epoch != leader.partition_epoch:
         return None
     if state.leader_epoch == leader.leader_epoch and state.isr != leader.isr:
         return (
-            f"broker {leader.broker_id} leads {expected.name} with the ISR {leader.isr}, "
+            f"broker {leader.broker_id} leads {partition_model.name} with the ISR {leader.isr}, "
             f"but the metadata has {state.isr} in partition epoch {state.partition_epoch}"
         )
     return None
 
 
 @check("R12", "produced")
-def _nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
+def _check_nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
     """With acks=all nothing is written while the ISR is under min.insync.replicas."""
     leader = event.leader
     needed = min(leader.log.config.min_insync_replicas, len(leader.replicas))
@@ -365,7 +367,7 @@ def _nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
 
 
 @check("R17", "appended")
-def _followers_append_only_leader_batches(replica: Replica) -> str | None:
+def _check_followers_append_only_leader_batches(replica: Replica) -> str | None:
     """A follower appends only batches that its leader has, in that leader epoch."""
     partition = replica.partition
     expected = replica.expected

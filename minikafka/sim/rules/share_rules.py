@@ -19,7 +19,7 @@ from minikafka.core.shares.share_partition import RENEW
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, next_epoch
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.share_model import Lease, TrueShare
+from minikafka.sim.model.share_model import CommittedSharePartition, Lease
 from minikafka.sim.rules.invariants import Answer, check
 from minikafka.sim.rules.subjects import Problem
 
@@ -33,7 +33,7 @@ _RELEASE = 2
 _ABOUT = (ApiKey.SHARE_FETCH, ApiKey.SHARE_ACKNOWLEDGE)
 
 
-class _Given(NamedTuple):
+class _AcquiredRecord(NamedTuple):
     """A record that a member has just acquired and still holds.
 
     Args:
@@ -41,14 +41,14 @@ class _Given(NamedTuple):
     """
 
     key: ShareKey
-    share: TrueShare
+    share: CommittedSharePartition
     live: SharePartitionRunner
     offset: Offset
     deliveries: int
     deadline_ms: int
 
 
-def _acquired_records(answer: Answer) -> Iterator[_Given]:
+def _acquired_records(answer: Answer) -> Iterator[_AcquiredRecord]:
     """Yield the records that the latest leader delivers; none after a permitted loss."""
     request = answer.request
     if answer.api_key != ApiKey.SHARE_FETCH or answer.model.may_have_lost_group(
@@ -72,7 +72,7 @@ def _acquired_records(answer: Answer) -> Iterator[_Given]:
                     holder = live.share.lock_holder(offset)
                     if holder is not None and holder[0] == request.member_id:
                         count = batch["delivery_count"]
-                        yield _Given(key, share, live, offset, count, holder[1])
+                        yield _AcquiredRecord(key, share, live, offset, count, holder[1])
 
 
 def _current_share_partition(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
@@ -105,7 +105,7 @@ def _problem_for_record(answer: Answer, text: str, key: ShareKey, offset: Offset
 
 
 @check("G11", "answered", ApiKey.SHARE_FETCH)
-def _done_records_are_not_delivered(answer: Answer) -> str | None:
+def _check_done_records_are_not_delivered(answer: Answer) -> str | None:
     """A record that a member has accepted or rejected is never delivered again.
 
     The rule applies once the acknowledgement is committed, even if the member got no response.
@@ -121,7 +121,7 @@ def _done_records_are_not_delivered(answer: Answer) -> str | None:
 
 
 @check("G12", "answered", ApiKey.SHARE_FETCH)
-def _records_have_one_holder(answer: Answer) -> str | None:
+def _check_records_have_one_holder(answer: Answer) -> str | None:
     """One member holds a record until it acknowledges it, or its lock or its session ends."""
     if answer.request.group_id not in answer.model.shares.outspoken:
         return None
@@ -148,7 +148,7 @@ def _records_have_one_holder(answer: Answer) -> str | None:
 
 
 @check("G12", "answered", ApiKey.SHARE_ACKNOWLEDGE)
-def _renewed_locks_last(answer: Answer) -> None:
+def _record_lock_renewals(answer: Answer) -> None:
     """Expect a renewed lock to last as long as a new one (KIP-1222).
 
     The workload renews locks in separate requests, which do not wait for the share coordinator.
@@ -169,7 +169,7 @@ def _renewed_locks_last(answer: Answer) -> None:
 
 
 @check("G12", "answered", *_ABOUT)
-def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
+def _check_ended_sessions_hold_no_records(answer: Answer) -> str | None:
     """The end of a share session releases the records that its member holds."""
     if answer.request.share_session_epoch != FINAL_EPOCH:
         return None
@@ -193,7 +193,7 @@ def _ended_sessions_hold_nothing(answer: Answer) -> str | None:
 
 
 @check("G13", "answered", ApiKey.SHARE_FETCH)
-def _deliveries_are_counted(answer: Answer) -> str | None:
+def _check_deliveries_are_counted(answer: Answer) -> str | None:
     """Each delivery has a higher delivery count than the committed one, up to the limit."""
     # A group can lower its limit after a delivery, so only a higher limit counts.
     own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
@@ -213,7 +213,7 @@ def _deliveries_are_counted(answer: Answer) -> str | None:
 
 
 @check("G15", "answered", *_ABOUT)
-def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
+def _check_no_delivery_is_left_uncounted(answer: Answer) -> str | None:
     """One leader never repeats a delivery count, and a confirmed release commits the count.
 
     With G13, this limits how often members really receive a record.
@@ -245,7 +245,7 @@ def _no_delivery_is_left_uncounted(answer: Answer) -> str | None:
 
 
 @check("G14", "answered", *_ABOUT)
-def _acknowledgements_are_committed(answer: Answer) -> str | None:
+def _check_acknowledgements_are_committed(answer: Answer) -> str | None:
     """A confirmed accept or reject is committed, so it survives a change of the leader."""
     if answer.model.may_have_lost_group(answer.request.group_id):
         return None
@@ -299,7 +299,7 @@ def _acknowledge_error_codes(
 
 
 @check("G14", "answered", *_ABOUT, ApiKey.WRITE_SHARE_GROUP_STATE)
-def _state_only_goes_forward(answer: Answer) -> str | None:
+def _check_share_state_never_regresses(answer: Answer) -> str | None:
     """Start offsets and epochs never decrease, and no confirmed acknowledgement is reverted."""
     shares = answer.model.shares
     if not shares.wrong:

@@ -34,7 +34,7 @@ _FOLLOWS = {
 
 
 @check("T1", "transacted")
-def _state_transitions_are_valid(step: TransactionEvent) -> str | None:
+def _check_state_transitions_are_valid(step: TransactionEvent) -> str | None:
     """The committed states of a transactional id follow the valid transitions."""
     before = step.before
     after = step.after
@@ -50,7 +50,7 @@ def _state_transitions_are_valid(step: TransactionEvent) -> str | None:
 
 
 @check("T2", "transacted")
-def _commits_are_asked_for(step: TransactionEvent) -> str | None:
+def _check_commits_follow_end_txn_request(step: TransactionEvent) -> str | None:
     """A transaction commits only if its producer requested the commit."""
     after = step.after
     if step.asked or after is None or after.state is not _S.PREPARE_COMMIT:
@@ -59,7 +59,7 @@ def _commits_are_asked_for(step: TransactionEvent) -> str | None:
 
 
 @check("T11", "transacted")
-def _forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
+def _check_forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
     """An abort that the producer did not request increases its epoch (KAFKA-6119)."""
     before = step.before
     after = step.after
@@ -71,7 +71,7 @@ def _forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
 
 
 @check("T9", "transacted")
-def _epochs_never_fall(step: TransactionEvent) -> str | None:
+def _check_epochs_never_fall(step: TransactionEvent) -> str | None:
     """The epoch of a producer id never decreases, and increases by at most one.
 
     So a fenced producer stays fenced, and a record that was never written uses up no epoch.
@@ -87,7 +87,7 @@ def _epochs_never_fall(step: TransactionEvent) -> str | None:
 
 
 @check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
-def _init_producer_id_waits_for_transaction_end(answer: Answer) -> str | None:
+def _check_init_producer_id_waits_for_transaction_end(answer: Answer) -> str | None:
     """InitProducerId returns only an epoch that is committed with no transaction open."""
     request = answer.request
     response = answer.response
@@ -126,7 +126,7 @@ def _appended_transactional_batch(replica: Replica) -> Batch | None:
 
 
 @check("T2", "appended")
-def _markers_match_their_decision(replica: Replica) -> str | None:
+def _check_markers_match_their_decision(replica: Replica) -> str | None:
     """A marker is written only after its decision is committed, and matches it."""
     batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
@@ -149,7 +149,7 @@ def _decision_for_marker(replica: Replica, batch: Batch) -> DecidedTxn | None:
 
 
 @check("T4", "appended")
-def _markers_stay_in_their_partitions(replica: Replica) -> str | None:
+def _check_markers_stay_in_their_partitions(replica: Replica) -> str | None:
     """A marker is written only to partitions of its transaction."""
     batch = _appended_marker(replica)
     decided = None if batch is None else _decision_for_marker(replica, batch)
@@ -162,7 +162,7 @@ def _markers_stay_in_their_partitions(replica: Replica) -> str | None:
 
 
 @check("T8", "appended")
-def _marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
+def _check_marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
     """No marker of a previous coordinator follows a marker of a later one (KAFKA-9144)."""
     batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
@@ -178,7 +178,7 @@ def _marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
 
 
 @check("T5", "appended")
-def _batches_are_part_of_a_transaction(replica: Replica) -> str | None:
+def _check_batches_are_part_of_a_transaction(replica: Replica) -> str | None:
     """A transactional batch is written only while its transaction is open in the partition.
 
     Otherwise no marker would end the transaction (KIP-890).
@@ -214,7 +214,7 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None)
 
 
 @check("T3", "transacted")
-def _completed_transactions_have_all_markers(step: TransactionEvent) -> str | None:
+def _check_completed_transactions_have_all_markers(step: TransactionEvent) -> str | None:
     """A complete transaction's marker is its producer's last batch in each partition."""
     before = step.before
     after = step.after

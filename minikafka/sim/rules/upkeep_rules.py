@@ -10,7 +10,7 @@ from minikafka.sim.rules.subjects import Problem
 
 
 @check("S5", "upkept")
-def _retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str | None:
+def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log = event.before.log
     before = event.before
@@ -36,7 +36,7 @@ def _retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str 
 
 
 @check("P8", "upkept")
-def _only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
+def _check_only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
     """A producer expires only after producer.id.expiration.ms without a write.
 
     A producer with an open transaction does not expire.
@@ -59,7 +59,7 @@ def _only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
 
 
 @check("T14", "transacted")
-def _transactional_ids_expire_when_they_are_unused(step: TransactionEvent) -> str | None:
+def _check_transactional_ids_expire_when_they_are_unused(step: TransactionEvent) -> str | None:
     """A transactional id expires after transactional.id.expiration.ms without a step."""
     image = step.model.image
     if step.after is not None or step.before is None or image is None:

@@ -104,7 +104,7 @@ class WireOrder:
         stream.skip = position - size if position > size else 0
 
     def _read_split_frame(
-        self, known: _Connection, stream: _Stream, data: bytes, side: int
+        self, connection: _Connection, stream: _Stream, data: bytes, side: int
     ) -> int:
         """Read the frame of an earlier write; return the next frame's start in `data`."""
         head = stream.head
@@ -112,7 +112,7 @@ class WireOrder:
         step = _HEAD_STEP_BYTES
         while True:
             joined = head + data[:step]
-            length = take(known, joined, 0)
+            length = take(connection, joined, 0)
             if length:
                 stream.head = b""
                 return length - len(head)
@@ -121,20 +121,18 @@ class WireOrder:
                 return len(data)
             step *= 4
 
-    def _stop_checking(self, known: _Connection, side: int, refused: FrameError) -> None:
+    def _stop_checking(self, connection: _Connection, side: int, refused: FrameError) -> None:
         """Stop checking a connection that has lost its framing.
 
         The broker disconnects a client that sends an invalid frame. An invalid frame from a
         broker violates W1.
         """
-        del self._connections[known.number]
+        del self._connections[connection.number]
         if side:
-            text = (
-                f"connection {known.number}: a response is not a valid frame: {refused.reason}"
-            )
+            text = f"connection {connection.number}: a response is not a valid frame: {refused.reason}"
             self._on_violation("W1", text)
 
-    def _record_request(self, known: _Connection, data: bytes, start: int) -> int:
+    def _record_request(self, connection: _Connection, data: bytes, start: int) -> int:
         """Store one request; return its length with prefix, or 0 if more bytes are needed."""
         here = len(data) - start
         if here < _REQUEST.size:
@@ -142,7 +140,7 @@ class WireOrder:
         length, api_key, version, correlation_id = _REQUEST.unpack_from(data, start)
         total = _validate_frame_length(length, _REQUEST.size)
         if api_key == _PRODUCE:
-            acks = produce_acks(data, start + _REQUEST.size, version)
+            acks = parse_produce_acks(data, start + _REQUEST.size, version)
             if acks == 0:
                 return total
             if acks is None and here < total and here < _HEAD_BYTES_MAX:
@@ -150,28 +148,30 @@ class WireOrder:
         elif api_key == _SASL_HANDSHAKE and version == 0:
             # SASL tokens without headers follow, and they look like invalid frames (KIP-43).
             raise FrameError("SASL tokens follow")
-        known.waiting.append(correlation_id)
+        connection.waiting.append(correlation_id)
         return total
 
-    def _check_response(self, known: _Connection, data: bytes, start: int) -> int:
+    def _check_response(self, connection: _Connection, data: bytes, start: int) -> int:
         """Check one response; return its length with prefix, or 0 if more bytes are needed."""
         if len(data) - start < _RESPONSE.size:
             return _check_partial_frame(data, start, _RESPONSE.size)
         length, correlation_id = _RESPONSE.unpack_from(data, start)
         total = _validate_frame_length(length, _RESPONSE.size)
-        waiting = known.waiting
+        waiting = connection.waiting
         due = waiting.popleft() if waiting else None
         if due != correlation_id:
             wanted = "nothing" if due is None else str(due)
             text = (
-                f"connection {known.number}: a response with correlation id {correlation_id}, "
+                f"connection {connection.number}: a response with correlation id {correlation_id}, "
                 f"but {wanted} is next"
             )
             self._on_violation("W1", text)
         return total
 
 
-def _try_single_frame_fast_path(known: _Connection, side: int, data: bytes, size: int) -> bool:
+def _try_single_frame_fast_path(
+    seen_member: _Connection, side: int, data: bytes, size: int
+) -> bool:
     """Handle the common write and return True; return False for any other write.
 
     The common write is one whole valid frame that is not a Produce or SaslHandshake request.
@@ -180,7 +180,7 @@ def _try_single_frame_fast_path(known: _Connection, side: int, data: bytes, size
         if size < _RESPONSE.size:
             return False
         length, correlation_id = _RESPONSE.unpack_from(data)
-        waiting = known.waiting
+        waiting = seen_member.waiting
         if length + LENGTH_BYTES != size or not waiting or waiting[0] != correlation_id:
             return False
         waiting.popleft()
@@ -190,32 +190,32 @@ def _try_single_frame_fast_path(known: _Connection, side: int, data: bytes, size
     length, api_key, _, correlation_id = _REQUEST.unpack_from(data)
     if length + LENGTH_BYTES != size or api_key in (_PRODUCE, _SASL_HANDSHAKE):
         return False
-    known.waiting.append(correlation_id)
+    seen_member.waiting.append(correlation_id)
     return True
 
 
-def _check_partial_frame(data: bytes, start: int, least: int) -> int:
+def _check_partial_frame(data: bytes, start: int, min_length: int) -> int:
     """Reject a frame that is too short as soon as its length has arrived; return 0."""
     if len(data) - start >= LENGTH_BYTES:
         _validate_frame_length(
-            int.from_bytes(data[start : start + LENGTH_BYTES], signed=True), least
+            int.from_bytes(data[start : start + LENGTH_BYTES], signed=True), min_length
         )
     return 0
 
 
-def _validate_frame_length(length: int, least: int) -> int:
+def _validate_frame_length(length: int, min_length: int) -> int:
     """Return the length of a frame with its prefix.
 
     Raises:
         FrameError: the frame is too short for its header.
     """
     total = length + LENGTH_BYTES
-    if total < least:
+    if total < min_length:
         raise FrameError(f"a frame of {length} bytes")
     return total
 
 
-def produce_acks(data: bytes, position: int, version: int) -> int | None:
+def parse_produce_acks(data: bytes, position: int, version: int) -> int | None:
     """Return the acks setting of a Produce request; None if its bytes have not arrived yet.
 
     Args:

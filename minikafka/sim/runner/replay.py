@@ -56,11 +56,11 @@ def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
         second_trace, third_trace = Path(folder, "second"), Path(folder, "third")
         second = _run_once(job, failed.seed, second_trace)
         shown = second if second.text else failed
-        events = _last_events(second, second_trace, timeline_lines)
+        events = _format_last_events(second, second_trace, timeline_lines)
         if (second.hash, second.verdict) == (failed.hash, failed.verdict):
             return Replay(shown, identical=True, timeline=events)
         third = _run_once(job, failed.seed, third_trace)
-        where = _difference_text(second_trace, third_trace)
+        where = _describe_trace_difference(second_trace, third_trace)
     heads = [
         f"  {name}: {report.verdict} hash={report.hash or 'none'}"
         for name, report in (("first", failed), ("second", second), ("third", third))
@@ -75,7 +75,7 @@ def run_in_process(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report
     with tempfile.TemporaryDirectory() as folder:
         trace_file = Path(folder, "only")
         report = job.run(seed, str(trace_file))
-        events = _last_events(report, trace_file, timeline_lines)
+        events = _format_last_events(report, trace_file, timeline_lines)
     return report, Replay(report, identical=None, timeline=events)
 
 
@@ -100,7 +100,7 @@ def _run_once(job: Job, seed: int, trace_file: Path) -> Report:
     return report
 
 
-def _last_events(report: Report, trace_file: Path, lines: int) -> str:
+def _format_last_events(report: Report, trace_file: Path, lines: int) -> str:
     if not lines or not trace_file.exists():
         return ""
     # Imported late: most failures need no timeline, and the module imports every API.
@@ -110,7 +110,7 @@ def _last_events(report: Report, trace_file: Path, lines: int) -> str:
     return "\n\n".join(filter(None, parts))
 
 
-def _difference_text(one: Path, other: Path) -> str:
+def _describe_trace_difference(one: Path, other: Path) -> str:
     if not one.exists() or not other.exists():
         return "one of the two replays left no trace"
     difference = first_difference(read_trace(str(one)), read_trace(str(other)))

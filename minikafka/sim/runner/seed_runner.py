@@ -110,13 +110,13 @@ class _SpawningPool:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self, order: dict[str, Any]) -> None:
+    def start(self, job_request: dict[str, Any]) -> None:
         """Store the description of the job."""
-        self._order = order
+        self._order = job_request
 
-    def run(self, asked: dict[str, Any]) -> None:
+    def run(self, seed_request: dict[str, Any]) -> None:
         """Run one seed."""
-        self._running.append(SpawnedSeed(self._order, asked, self._ended.put))
+        self._running.append(SpawnedSeed(self._order, seed_request, self._ended.put))
 
     def poll_reports(self) -> list[Report]:
         """Wait briefly, and return the report of a seed that has ended."""
@@ -155,21 +155,21 @@ class _ForkingPool:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self, order: dict[str, Any]) -> None:
+    def start(self, job_request: dict[str, Any]) -> None:
         """Wait until the worker has imported the target."""
-        self._write(json.dumps(order).encode() + b"\n")
+        self._write(json.dumps(job_request).encode() + b"\n")
         line = read_line(self._control)
         if not line:
             raise self._reap_dead_worker()
         _raise_if_job_failed(self._job, line)
         self._ready = True
 
-    def run(self, asked: dict[str, Any]) -> None:
+    def run(self, seed_request: dict[str, Any]) -> None:
         """Run one seed."""
         ours, theirs = socket.socketpair()
-        self._running[ours] = asked["seed"], bytearray()
+        self._running[ours] = seed_request["seed"], bytearray()
         self._selector.register(ours, selectors.EVENT_READ)
-        ours.sendall(json.dumps(asked).encode() + b"\n")
+        ours.sendall(json.dumps(seed_request).encode() + b"\n")
         self._sent[ours] = theirs  # until the supervisor has it, and writes an empty line
         system.send_descriptors(self._control, [theirs.fileno()])
         self._write(b"+")

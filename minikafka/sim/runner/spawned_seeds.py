@@ -22,10 +22,10 @@ from minikafka import system
 from minikafka.sim.runner.job import Report
 from minikafka.sim.runner.worker import (
     accept_job,
-    crash_report,
-    kill_after_s,
+    build_crash_report,
+    build_timeout_report,
+    kill_timeout_s,
     run_seed,
-    timeout_report,
 )
 
 
@@ -41,39 +41,43 @@ class SpawnedSeed:
 
     def __init__(
         self,
-        order: dict[str, Any],
-        asked: dict[str, Any],
+        job_request: dict[str, Any],
+        seed_request: dict[str, Any],
         on_end: Callable[[SpawnedSeed], object],
     ) -> None:
         self.answer = self._output = b""
-        self._seed: int = asked["seed"]
+        self._seed: int = seed_request["seed"]
         self._is_late = False
         self._process = subprocess.Popen(
             [sys.executable, "-P", "-m", __name__],  # -P: not from the current directory
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=2,
-            env=order["environment"],
+            env=job_request["environment"],
             **system.detached_popen_options(),
         )
         self._reader = threading.Thread(
-            target=self._send_job_and_read_output, args=(order, asked, on_end), daemon=True
+            target=self._send_job_and_read_output,
+            args=(job_request, seed_request, on_end),
+            daemon=True,
         )
         self._reader.start()
 
     def _send_job_and_read_output(
         self,
-        order: dict[str, Any],
-        asked: dict[str, Any],
+        job_request: dict[str, Any],
+        seed_request: dict[str, Any],
         on_end: Callable[[SpawnedSeed], object],
     ) -> None:
         process = self._process
         assert process.stdin is not None and process.stdout is not None
-        limit = threading.Timer(kill_after_s(asked["wall_limit_s"]), self._kill_on_timeout)
+        limit = threading.Timer(
+            kill_timeout_s(seed_request["wall_limit_s"]), self._kill_on_timeout
+        )
         limit.daemon = True
         try:
             with suppress(OSError):  # the process has ended
-                process.stdin.write(json.dumps([order, asked]).encode() + b"\n")
+                process.stdin.write(json.dumps([job_request, seed_request]).encode() + b"\n")
                 process.stdin.flush()
             # Python's start may print lines of its own, for example from `sitecustomize`.
             self.answer = next((line for line in process.stdout if line[:1] == b"{"), b"")
@@ -101,9 +105,9 @@ class SpawnedSeed:
         with suppress(ValueError):
             return Report.from_dict(json.loads(self._output.strip().rpartition(b"\n")[2]))
         return (
-            timeout_report(self._seed)
+            build_timeout_report(self._seed)
             if self._is_late
-            else crash_report(self._seed, self.close())
+            else build_crash_report(self._seed, self.close())
         )
 
 
@@ -119,7 +123,7 @@ def main() -> None:
         return  # the runner has ended
     order, asked = json.loads(line)
 
-    def end_with_the_runner() -> None:
+    def exit_when_runner_exits() -> None:
         os.read(lines.fileno(), 1)
         os._exit(1)
 
@@ -127,7 +131,7 @@ def main() -> None:
         reports.write(data)
         reports.flush()
 
-    threading.Thread(target=end_with_the_runner, daemon=True).start()
+    threading.Thread(target=exit_when_runner_exits, daemon=True).start()
     job = accept_job(order, send)
     if job is not None:
         run_seed(job, send, **asked)

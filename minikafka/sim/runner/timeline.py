@@ -19,7 +19,7 @@ from minikafka.core.wire.codec import decode_header, decode_request, decode_resp
 from minikafka.core.wire.primitives import FRAME_BYTES_MAX, LENGTH_BYTES, FrameError
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.sim.engine.trace import TraceEvent
-from minikafka.sim.rules.wire_order import produce_acks
+from minikafka.sim.rules.wire_order import parse_produce_acks
 
 _LENGTH = Struct(">i")
 _REQUEST = Struct(">hhi")
@@ -332,7 +332,7 @@ def _track_request(connection: _Connection, frame: _Span) -> _SentRequest | None
     if api_key not in SERVED:
         return None
     asked = _SentRequest(api_key, version, correlation_id)
-    unanswered = api_key == 0 and produce_acks(data, start + _REQUEST.size, version) == 0
+    unanswered = api_key == 0 and parse_produce_acks(data, start + _REQUEST.size, version) == 0
     if not unanswered:
         connection.asked[correlation_id] = asked
     return asked
@@ -349,12 +349,12 @@ def _match_response(connection: _Connection, frame: _Span) -> _SentRequest | Non
 # --- lines ------------------------------------------------------------------------------------
 
 
-def _format_last_lines(lines: list[_Line], last: int) -> list[str]:
-    """Format lines from the last one backwards, until there are `last` of them."""
+def _format_last_lines(lines: list[_Line], line_count: int) -> list[str]:
+    """Format lines from the last one backwards, until there are `line_count` of them."""
     shown: deque[str] = deque()
     folded = looked_at = 0
     for line in reversed(lines):
-        if len(shown) >= last or looked_at >= _LOOKED_AT_MAX:
+        if len(shown) >= line_count or looked_at >= _LOOKED_AT_MAX:
             break
         looked_at += 1
         text = line.text if line.frame is None else _format_frame(line, line.frame)
@@ -365,14 +365,14 @@ def _format_last_lines(lines: list[_Line], last: int) -> list[str]:
         folded = 0
         shown.appendleft(f"{line.at_ns / 1e9:12.6f}  {text}")
     _prepend_idle_count(shown, folded)
-    while len(shown) > last:
+    while len(shown) > line_count:
         shown.popleft()
     return list(shown)
 
 
-def _prepend_idle_count(shown: deque[str], count: int) -> None:
+def _prepend_idle_count(shown_lines: deque[str], count: int) -> None:
     if count:
-        shown.appendleft(f"{'':12}  ... {count} idle fetches and heartbeats")
+        shown_lines.appendleft(f"{'':12}  ... {count} idle fetches and heartbeats")
 
 
 def _format_frame(line: _Line, span: _Span) -> str | None:
@@ -398,19 +398,19 @@ def _format_frame(line: _Line, span: _Span) -> str | None:
     return f"{line.text}  {head}  {words}".rstrip()
 
 
-def _format_request(asked: _SentRequest, frame: memoryview) -> str | None:
+def _format_request(sent_request: _SentRequest, frame: memoryview) -> str | None:
     position = decode_header(frame).body_position
-    request = decode_request(asked.api_key, asked.version, frame, position)
-    words = describe_request(asked.api_key, request)
-    if asked.api_key == ApiKey.FETCH and words is not None:
+    request = decode_request(sent_request.api_key, sent_request.version, frame, position)
+    words = describe_request(sent_request.api_key, request)
+    if sent_request.api_key == ApiKey.FETCH and words is not None:
         words += _describe_fetch_session(request)
     return words
 
 
-def _format_response(asked: _SentRequest, frame: memoryview) -> str | None:
-    _, response = decode_response(asked.api_key, asked.version, frame)
-    words = describe_response(asked.api_key, response)
-    if asked.api_key == ApiKey.FETCH and words is not None and response.session_id:
+def _format_response(sent_request: _SentRequest, frame: memoryview) -> str | None:
+    _, response = decode_response(sent_request.api_key, sent_request.version, frame)
+    words = describe_response(sent_request.api_key, response)
+    if sent_request.api_key == ApiKey.FETCH and words is not None and response.session_id:
         words += f" session {response.session_id}"
     return words
 

@@ -64,11 +64,11 @@ def serve_job(control: socket.socket) -> None:
         _fork_supervisors(job, control)
 
 
-def accept_job(asked: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
+def accept_job(job_request: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
     """Import the target, and send the answer; return None if the job cannot run."""
-    _set_environment(asked["environment"])
-    sys.path[:] = asked["path"]
-    job = Job(**asked["job"])
+    _set_environment(job_request["environment"])
+    sys.path[:] = job_request["path"]
+    job = Job(**job_request["job"])
     answer = _prepare_job(job)
     send(json.dumps(answer).encode() + b"\n")
     return None if answer else job
@@ -168,35 +168,35 @@ def _wait_for_child(
     stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
 ) -> None:
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = wait_readable(ended, stream, timeout_s=kill_after_s(wall_limit_s))
+    events = wait_readable(ended, stream, timeout_s=kill_timeout_s(wall_limit_s))
     if ended not in events:
         system.kill_process(child)
     _, status = os.waitpid(child, 0)
     code = os.waitstatus_to_exitcode(status)
     if not events:
-        stream.sendall(report_line(timeout_report(seed)))
+        stream.sendall(encode_report_line(build_timeout_report(seed)))
     elif code != 0:
-        stream.sendall(report_line(crash_report(seed, code)))
+        stream.sendall(encode_report_line(build_crash_report(seed, code)))
 
 
-def kill_after_s(wall_limit_s: float) -> float:
+def kill_timeout_s(wall_limit_s: float) -> float:
     """Return the real seconds after which the process of a seed is killed."""
     return _LIMITS_REAL * wall_limit_s + _GRACE_S
 
 
-def timeout_report(seed: int) -> Report:
-    """Return the report of a seed whose process was killed after `kill_after_s`."""
+def build_timeout_report(seed: int) -> Report:
+    """Return the report of a seed whose process was killed after `kill_timeout_s`."""
     text = "it used up its real time and did not say where: killed"
     return Report(seed, violations=["wall-clock"], text=text)
 
 
-def crash_report(seed: int, code: int) -> Report:
+def build_crash_report(seed: int, code: int) -> Report:
     """Return the report of a seed whose process has ended without a report."""
     text = f"the process ended without a report: {system.describe_exit_code(code)}"
     return Report(seed, violations=["crash"], text=text)
 
 
-def report_line(report: Report) -> bytes:
+def encode_report_line(report: Report) -> bytes:
     """Return a report on a new line: a killed child may have written a part of its own report."""
     return b"\n" + json.dumps(report.as_dict()).encode() + b"\n"
 
@@ -214,7 +214,7 @@ def run_seed(
 
     def report_and_exit(report: Report) -> NoReturn:
         end_alarms()
-        send(report_line(report))
+        send(encode_report_line(report))
         sys.stdout.flush()
         sys.stderr.flush()
         os._exit(0)

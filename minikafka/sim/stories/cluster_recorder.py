@@ -349,10 +349,10 @@ class ClusterRecorder:
 
     def _record_fault(self, fault: Fault) -> None:
         if not isinstance(fault, TopicChange):
-            self.steps.append(fault_step(self._loop.time(), fault))
+            self.steps.append(build_fault_step(self._loop.time(), fault))
 
 
-def fault_step(at_s: float, fault: Fault) -> ClusterStep:
+def build_fault_step(at_s: float, fault: Fault) -> ClusterStep:
     """Return the step for a fault."""
     kind: StepKind = "fault"
     if not isinstance(fault, BrokerFault) or isinstance(fault.broker, str):

@@ -79,10 +79,10 @@ def _explain_missing_controller(model: ClusterModel, running: Sequence[BrokerId]
     )
 
 
-def _format_missing_votes(absent: Sequence[BrokerId]) -> str:
-    if len(absent) == 1:
-        return f"the vote of broker {absent[0]} is"
-    return f"the votes of brokers {listed(absent)} are"
+def _format_missing_votes(absent_voters: Sequence[BrokerId]) -> str:
+    if len(absent_voters) == 1:
+        return f"the vote of broker {absent_voters[0]} is"
+    return f"the votes of brokers {listed(absent_voters)} are"
 
 
 def _describe_unhealthy_partitions(
@@ -100,7 +100,7 @@ def _describe_unhealthy_partitions(
 
 
 def _partition_problem(
-    state: PartitionImage, running: Sequence[BrokerId], least: int
+    state: PartitionImage, running: Sequence[BrokerId], min_isr: int
 ) -> str | None:
     if state.leader == NO_LEADER or state.leader not in running:
         complete = state.isr or state.elr or state.last_known_elr
@@ -116,6 +116,6 @@ def _partition_problem(
         missing = f"brokers {listed(behind)} are not in sync"
     else:
         missing = f"broker {listed(behind)} is not in sync"
-    if len(state.isr) < min(least, len(state.replicas)):
-        return f"{missing}, so acks=all fails (min.insync.replicas={least})"
+    if len(state.isr) < min(min_isr, len(state.replicas)):
+        return f"{missing}, so acks=all fails (min.insync.replicas={min_isr})"
     return missing

@@ -17,7 +17,7 @@ from minikafka.harness.story import STORY_LINES_MAX, Story, clip_text, story_lin
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 
-Rank: TypeAlias = Callable[[ClusterStep], "int | None"]
+StepRanker: TypeAlias = Callable[[ClusterStep], "int | None"]
 
 _ENDS = ("killed", "power", "halted")
 _TEXT_MAX = 240
@@ -53,7 +53,7 @@ def story(
     return story_lines(_describe_steps(chosen, record, one_record=subject.offset >= 0), last)
 
 
-def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
+def find_ack_of_lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
     """Return the acknowledgement of the first record that was lost later, or None.
 
     Its `start` is the offset of the record. With acks=1 such a loss is permitted.
@@ -74,11 +74,11 @@ def lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
 
 def _choose_ranker(
     steps: Sequence[ClusterStep], subject: Subject, down: Sequence[BrokerId]
-) -> Rank:
+) -> StepRanker:
     if down:
         return _outage_ranker(steps, down)
     if subject.partition is not None and subject.offset >= 0:
-        return _OfRecord(steps, subject).rank
+        return _RecordStepRanker(steps, subject).rank
     if subject.group is not None:
         return _group_ranker(steps, subject)
     if subject.transactional_id is not None:
@@ -99,7 +99,7 @@ def _rank_cluster_step(step: ClusterStep) -> int | None:
     return 2 if _isolates_brokers(step) else None
 
 
-def _partition_ranker(partition: TopicPartition) -> Rank:
+def _partition_ranker(partition: TopicPartition) -> StepRanker:
     def rank(step: ClusterStep) -> int | None:
         if step.partition == partition:
             kinds = ("elected", "isr", "missing", "truncated")
@@ -111,7 +111,7 @@ def _partition_ranker(partition: TopicPartition) -> Rank:
     return rank
 
 
-def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> Rank:
+def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> StepRanker:
     """Rank generations, commits, the group's coordinators, and the faults of all machines."""
     offsets_partitions = {
         step.partition: None
@@ -133,7 +133,7 @@ def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> Rank:
     return rank
 
 
-def _transaction_ranker(steps: Sequence[ClusterStep], transactional_id: str) -> Rank:
+def _transaction_ranker(steps: Sequence[ClusterStep], transactional_id: str) -> StepRanker:
     """Rank the states of the last transaction, and the faults of all machines meanwhile."""
     start_s = _transaction_start(steps, transactional_id)
 
@@ -165,7 +165,7 @@ def _transaction_start(
     return next((step.at_s for step in reversed(own) if step.text.startswith(_ENDED)), 0.0)
 
 
-def _outage_ranker(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Rank:
+def _outage_ranker(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> StepRanker:
     """Rank the crash or halt that began each broker's outage, and the steps after it."""
     wanted: dict[int, int] = {}
     for broker in down:
@@ -183,23 +183,23 @@ def _outage_ranker(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> Ra
     return lambda step: wanted.get(id(step))
 
 
-def _outage_start_index(own: Sequence[ClusterStep]) -> int:
+def _outage_start_index(broker_steps: Sequence[ClusterStep]) -> int:
     """Return the index of the crash or halt after which a broker never worked again."""
-    first = max(len(own) - 1, 0)
-    index = len(own) - 1
+    first = max(len(broker_steps) - 1, 0)
+    index = len(broker_steps) - 1
     while index >= 0:
-        kind = own[index].kind
+        kind = broker_steps[index].kind
         if kind in _ENDS:
             first = index
         elif kind == "restarted" and not any(
-            step.kind == "unstarted" for step in own[index + 1 : first + 1]
+            step.kind == "unstarted" for step in broker_steps[index + 1 : first + 1]
         ):
             break
         index -= 1
     return first
 
 
-class _OfRecord:
+class _RecordStepRanker:
     """Ranks the steps of one record, its partition's leaders, and the brokers that had it."""
 
     def __init__(self, steps: Sequence[ClusterStep], subject: Subject) -> None:
@@ -275,19 +275,19 @@ class _OfRecord:
 
 def _is_new_controller(step: ClusterStep) -> bool:
     """Return True if a broker becomes controller in an epoch after the first one."""
-    return step.kind == "led" and _is_metadata(step) and step.epoch > 1
+    return step.kind == "led" and _is_metadata_log_step(step) and step.epoch > 1
 
 
 def _has_kind_and_name(step: ClusterStep, kind: str, name: str | None) -> bool:
     return step.kind == kind and step.name == name
 
 
-def _is_metadata(step: ClusterStep) -> bool:
+def _is_metadata_log_step(step: ClusterStep) -> bool:
     return step.partition is not None and step.partition.topic == CLUSTER_METADATA_TOPIC
 
 
 def _is_lost_metadata(step: ClusterStep) -> bool:
-    return step.kind == "missing" and _is_metadata(step)
+    return step.kind == "missing" and _is_metadata_log_step(step)
 
 
 def _is_network_cut_or_pause(step: ClusterStep) -> bool:
@@ -310,7 +310,7 @@ def _brokers_in(step: ClusterStep) -> list[int]:
 # --- lines -------------------------------------------------------------------------------------
 
 
-class _Chosen(NamedTuple):
+class _RankedStep(NamedTuple):
     """A step of the story; `copies` are the brokers that copied the record, in one line."""
 
     rank: int
@@ -319,10 +319,12 @@ class _Chosen(NamedTuple):
 
 
 def _rank_and_merge_steps(
-    steps: Sequence[ClusterStep], rank: Rank, position: tuple[TopicPartition | None, Offset]
-) -> list[_Chosen]:
+    steps: Sequence[ClusterStep],
+    rank: StepRanker,
+    position: tuple[TopicPartition | None, Offset],
+) -> list[_RankedStep]:
     """Return the ranked steps, and merge consecutive copies of the record into one step."""
-    ranked: list[_Chosen] = []
+    ranked: list[_RankedStep] = []
     copied = -1
     last = {str(step.fault): id(step) for step in steps if _is_network_cut_or_pause(step)}
     for step in steps:
@@ -347,22 +349,22 @@ def _rank_and_merge_steps(
         elif step.kind in ("stored", "truncated", "missing", "elected"):
             copied = -1
         copies = (step.broker,) if step.kind == "copied" else ()
-        ranked.append(_Chosen(value, step, copies))
+        ranked.append(_RankedStep(value, step, copies))
     return ranked
 
 
-def _is_repeated(before: ClusterStep, step: ClusterStep) -> bool:
+def _is_repeated(previous_step: ClusterStep, step: ClusterStep) -> bool:
     """Return True for a step that adds only a partition to a transaction."""
-    return step.kind == "transaction" and before._replace(at_s=step.at_s) == step
+    return step.kind == "transaction" and previous_step._replace(at_s=step.at_s) == step
 
 
-def _top_ranked_steps(ranked: list[_Chosen], room: int) -> list[_Chosen]:
+def _top_ranked_steps(ranked: list[_RankedStep], max_steps: int) -> list[_RankedStep]:
     """Return the most important steps in their order; within a rank, prefer the newest."""
     order = sorted(range(len(ranked)), key=lambda index: (ranked[index].rank, -index))
-    return [ranked[index] for index in sorted(order[: max(room, 0)])]
+    return [ranked[index] for index in sorted(order[: max(max_steps, 0)])]
 
 
-def _describe_steps(chosen: Sequence[_Chosen], record: str, *, one_record: bool) -> Story:
+def _describe_steps(chosen: Sequence[_RankedStep], record: str, *, one_record: bool) -> Story:
     lines: Story = []
     stored = False
     for entry in chosen:

@@ -5,15 +5,15 @@ from __future__ import annotations
 import pytest
 
 from minikafka.faults import Crash, NetworkPartition
-from minikafka.selftest.trial_test import EDITS, trial_test
-from minikafka.sim.reduction.recorded_faults import RecordedKind, TimedFault
+from minikafka.selftest.trial_test import EDITS, build_test_from_trial
+from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault
 
 
 @pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
 def test_every_shrinking_edit_produces_a_test_that_compiles(profile: str) -> None:
     """All edits together leave a cluster with one partition and no clients."""
     for seed in range(5):
-        test = trial_test(seed, seconds=30, profile=profile)
+        test = build_test_from_trial(seed, seconds=30, profile=profile)
         for edit in EDITS:
             test = edit(test) or test
             compile(test.source(), "written", "exec")
@@ -26,10 +26,12 @@ def test_removing_a_broker_also_removes_its_faults() -> None:
     test = next(
         found
         for seed in range(50)
-        if (found := trial_test(seed, seconds=30)).cluster["brokers"] == 4
+        if (found := build_test_from_trial(seed, seconds=30)).cluster["brokers"] == 4
     )
-    faults = tuple(RecordedKind("kill", (TimedFault(1.0, Crash(broker)),)) for broker in (3, 4))
-    cut = RecordedKind("partition", (TimedFault(1.0, NetworkPartition((1,), (4, 2))),))
+    faults = tuple(
+        RecordedFaultRun("kill", (TimedFault(1.0, Crash(broker)),)) for broker in (3, 4)
+    )
+    cut = RecordedFaultRun("partition", (TimedFault(1.0, NetworkPartition((1,), (4, 2))),))
     (fewer,) = (
         each
         for edit in EDITS

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
     """Give records virtual timestamps, and give sets of aiokafka's tuples a fixed order."""
-    _plug_timestamps(loop, patches)
+    _patch_record_timestamps(loop, patches)
     structs = sys.modules.get("aiokafka.structs")
     if structs is not None:
         if sys.flags.hash_randomization:
@@ -54,7 +54,7 @@ def mark_clients_closed(loop: SimLoop) -> None:
             client._reader = None
 
 
-def _plug_timestamps(loop: SimLoop, patches: Patches) -> None:
+def _patch_record_timestamps(loop: SimLoop, patches: Patches) -> None:
     """Pass a virtual timestamp to the compiled record builders, which read the C clock."""
     module = sys.modules.get("aiokafka.producer.message_accumulator")
     if module is None:

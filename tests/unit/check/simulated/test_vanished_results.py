@@ -11,15 +11,15 @@ from minikafka.check.application_run import ApplicationRun, Position, RunStep
 from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash
-from minikafka.sim.stories.cluster_recorder import ClusterStep, fault_step
+from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
 
 INVOICES = TopicPartition("invoices", 0)
 ACKNOWLEDGED = RunStep(2.0, "acknowledged", ("order-1",), Position("invoices", 0, 4), number=1)
 CLUSTER = [
     ClusterStep(0.5, "elected", 2, INVOICES, epoch=0),
     ClusterStep(1.9, "stored", 2, INVOICES, start=4, end=5),
-    fault_step(2.5, Crash(3, "power")),
-    fault_step(3.0, Crash(2, "power")),
+    build_fault_step(2.5, Crash(3, "power")),
+    build_fault_step(3.0, Crash(2, "power")),
     ClusterStep(11.0, "elected", 1, INVOICES, epoch=1),
     ClusterStep(20.0, "elected", 2, INVOICES, epoch=2),
 ]

@@ -8,8 +8,8 @@ from minikafka.selftest.mutations.mutation import Mutation
 from minikafka.selftest.mutations.scores import (
     RecordedSeed,
     SearchResult,
-    oracle_of,
-    score_document,
+    category_of_rule,
+    render_scores_document,
     score_reports,
     seed_with_earliest_violation,
 )
@@ -35,7 +35,7 @@ def report(seed: int, *violations: str, virtual_s: float = 9.0) -> Report:
 def test_violation_is_classified_as_rule_liveness_or_history_by_name(
     rule: str, oracle: str
 ) -> None:
-    assert oracle_of(rule) == oracle
+    assert category_of_rule(rule) == oracle
 
 
 def test_search_stops_at_the_first_expected_violation() -> None:
@@ -75,7 +75,7 @@ def test_score_document_lists_undetected_bugs_with_reasons() -> None:
         "b": Mutation("other", ("R2",), list, survives="nobody asks"),
         "c": Mutation("third", ("R2",), list),
     }
-    text = score_document(
+    text = render_scores_document(
         mutations, {"a": SearchResult(2, "R1", "rule"), "b": SearchResult(40)}
     )
     assert "**1 of 3 bugs are detected**, 1 of 1 of tier 1" in text

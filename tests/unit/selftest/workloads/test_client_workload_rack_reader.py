@@ -6,7 +6,7 @@ from typing import Any
 
 from minikafka.core.replication.selector import RACK_AWARE
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.workloads.client_workload import read_by_rack
+from minikafka.selftest.workloads.client_workload import fetch_from_preferred_replicas
 from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -24,7 +24,7 @@ def test_reader_is_served_by_the_broker_of_its_rack() -> None:
                     served.append(answer.broker.node_id)
 
         simulation.invariants.on_answer.append(hear)
-        work = read_by_rack(simulation, [("t", 0), ("t", 1), ("t", 2)], "b")
+        work = fetch_from_preferred_replicas(simulation, [("t", 0), ("t", 1), ("t", 2)], "b")
         task = simulation.host("rack-b").spawn(work, name="rack-b")
         for partition in (0, 1, 2):
             await simulation.cluster.client().produce("t", partition, [b"x"])

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from minikafka.core.metadata.metadata_records import BrokerRegistered, TopicCreated
-from minikafka.sim.model.metadata_history import Recorded
+from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
 def test_history_reports_each_metadata_record_once_with_images_before_and_after() -> None:
-    seen: list[Recorded] = []
+    seen: list[MetadataRecordEvent] = []
 
     async def scenario(s: Simulation) -> None:
         s.invariants.add("none", "recorded", seen.append)

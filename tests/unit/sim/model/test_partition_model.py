@@ -102,7 +102,7 @@ def test_permitted_loss_removes_committed_and_consumed_offsets_from_the_model() 
     expected.committed = list(log.entries)
     expected.exposed = {entry.base_offset: entry.prefix_hash for entry in log.entries}
     assert expected.drop_lost_commits(chain(batch(0)), epoch=7) == 2
-    assert expected.true_watermark == 1
+    assert expected.surviving_committed_end == 1
     assert list(expected.exposed) == [0]
     assert expected.permitted_losses == 2
     assert expected.generation == 7

@@ -13,7 +13,7 @@ from minikafka.cli import main
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash, Heal
 from minikafka.sim.picture.run_picture import render_run_picture
-from minikafka.sim.stories.cluster_recorder import ClusterStep, fault_step
+from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
 from tests.support import sim_scenarios
 
 ORDERS = TopicPartition("orders", 0)
@@ -40,7 +40,7 @@ def test_picture_selects_the_lost_record_by_default() -> None:
     steps = [
         stored(1.0, 1, 6, 0),
         ClusterStep(1.1, "acknowledged", 1, ORDERS, 6, 7, text="1"),
-        fault_step(1.2, Crash(1)),
+        build_fault_step(1.2, Crash(1)),
         ClusterStep(1.9, "led", 2, ORDERS, epoch=1),
         stored(2.0, 2, 6, 1),
         ClusterStep(2.5, "truncated", 1, ORDERS, 6, 7, other=2, text="lost"),
@@ -60,12 +60,12 @@ def test_picture_selects_the_lost_record_by_default() -> None:
 
 def test_picture_is_drawn_for_a_run_without_records() -> None:
     assert model(render_run_picture([], "Empty"))["record"] is None
-    assert model(render_run_picture([fault_step(0.0, Heal())], ""))["steps"]
+    assert model(render_run_picture([build_fault_step(0.0, Heal())], ""))["steps"]
 
 
 def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
     evil = "</script><script>alert(1)</script>"
-    page = render_run_picture([fault_step(0.0, Crash(evil))], evil, text=evil)
+    page = render_run_picture([build_fault_step(0.0, Crash(evil))], evil, text=evil)
     assert evil not in page
     assert model(page)["title"] == evil
     assert "src=" not in page

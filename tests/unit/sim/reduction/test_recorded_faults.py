@@ -9,7 +9,11 @@ from typing import Any
 from minikafka import sim
 from minikafka.faults import Crash, NetworkPartition, Restart
 from minikafka.selftest.faults.quorum import changed_voters
-from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, record_faults
+from minikafka.sim.reduction.recorded_faults import (
+    FaultFunctionCall,
+    RecordedFaultRun,
+    record_faults,
+)
 from minikafka.sim.scenario import Result, run
 
 
@@ -22,7 +26,7 @@ def result(*kinds: Callable[..., Any], until: float = 3.0) -> Result:
     return run(scenario, seed=3, keep_trace=False)
 
 
-def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[RecordedKind]:
+def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[RecordedFaultRun]:
     """Return the faults of such a run, which must be the same run."""
     with record_faults(whole=lambda _: whole) as faults:
         found = result(*kinds)
@@ -53,7 +57,7 @@ def test_fault_is_recorded_as_a_list_of_timed_steps() -> None:
 def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
     for faults in (recorded(changed_voters), recorded(changed_voters, whole=True)):
         (step,) = faults[0].steps
-        assert step.fault == KindCall(changed_voters.__module__, "changed_voters", 0)
+        assert step.fault == FaultFunctionCall(changed_voters.__module__, "changed_voters", 0)
 
 
 def test_replaying_recorded_faults_takes_the_same_virtual_time() -> None:

@@ -5,12 +5,16 @@ from __future__ import annotations
 import ast
 
 from minikafka.faults import Crash
-from minikafka.sim.reduction.recorded_faults import KindCall, RecordedKind, TimedFault
+from minikafka.sim.reduction.recorded_faults import (
+    FaultFunctionCall,
+    RecordedFaultRun,
+    TimedFault,
+)
 from minikafka.sim.reduction.written_test import WrittenTest
 
 FAULTS = (
-    RecordedKind("kill", (TimedFault(2.0, Crash(1, "power")),)),
-    RecordedKind("own", (TimedFault(1.0, KindCall("shop.faults", "deploy", 7)),)),
+    RecordedFaultRun("kill", (TimedFault(2.0, Crash(1, "power")),)),
+    RecordedFaultRun("own", (TimedFault(1.0, FaultFunctionCall("shop.faults", "deploy", 7)),)),
 )
 
 

@@ -23,7 +23,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.sim.model.log_chains import Chain
-from minikafka.sim.model.metadata_history import Recorded, record_unclean_election
+from minikafka.sim.model.metadata_history import MetadataRecordEvent, record_unclean_election
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER, ClusterModel, PartitionModel
 from minikafka.sim.rules import controller_rules  # noqa: F401 - registers the rules
 from minikafka.sim.rules.invariants import REGISTERED, Replica
@@ -73,7 +73,7 @@ def change(
     unclean: bool = False,
     model: ClusterModel | None = None,
     **more: Any,
-) -> Recorded:
+) -> MetadataRecordEvent:
     """Return the record of a change; epochs step as they should unless `more` says else."""
     steps = {
         "leader_epoch": old.leader_epoch + (leader != old.leader),
@@ -96,17 +96,17 @@ def change(
     )
     before = image(old, fenced=fenced, unclean=unclean)
     after = image(new, fenced=fenced, unclean=unclean)
-    return Recorded(model or ClusterModel(), 1, 50, record, before, after, after)
+    return MetadataRecordEvent(model or ClusterModel(), 1, 50, record, before, after, after)
 
 
 def other(
     record: MetadataRecord, before: MetadataImage, model: ClusterModel | None = None
-) -> Recorded:
+) -> MetadataRecordEvent:
     """Return a record that changes no partition."""
-    return Recorded(model or ClusterModel(), 1, 50, record, before, before, before)
+    return MetadataRecordEvent(model or ClusterModel(), 1, 50, record, before, before, before)
 
 
-def wrong(recorded: Recorded) -> list[str]:
+def wrong(recorded: MetadataRecordEvent) -> list[str]:
     """Return the names of the rules that a record breaks."""
     return [name for name, rule in REGISTERED["recorded"] if rule(recorded) is not None]
 
@@ -122,7 +122,7 @@ def wrong(recorded: Recorded) -> list[str]:
         change(state(1, (1,)), 2, (2,), recovering=True, fenced=(1,), unclean=True),
     ],
 )
-def test_valid_partition_change_violates_no_invariant(recorded: Recorded) -> None:
+def test_valid_partition_change_violates_no_invariant(recorded: MetadataRecordEvent) -> None:
     assert wrong(recorded) == []
 
 
@@ -185,7 +185,7 @@ def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
         change(state(NO_LEADER, (), (), (3,)), 2, (2,), recovering=True),
     ],
 )
-def test_electing_an_ineligible_leader_breaks_c6(recorded: Recorded) -> None:
+def test_electing_an_ineligible_leader_breaks_c6(recorded: MetadataRecordEvent) -> None:
     """An unclean election must be enabled, and requires that no better replica is alive."""
     assert wrong(recorded) == ["C6"]
 

@@ -171,7 +171,7 @@ def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
     """A permitted loss cuts the committed log back to the leader's, and is counted."""
     world, event = lost(reason, min_isr, *failed)
     assert wrong("led", event) == ([] if permitted else ["R3"])
-    assert (world.expected.true_watermark, world.expected.permitted_losses) == (
+    assert (world.expected.surviving_committed_end, world.expected.permitted_losses) == (
         (1, 1) if permitted else (2, 0)
     )
 
@@ -263,7 +263,7 @@ def test_unclean_leaders_log_becomes_the_committed_log() -> None:
     world.expected.unclean_epoch = 4
     assert wrong("led", world.event(2)._replace(epoch=3)) == ["R3"]
     assert wrong("led", world.event(2)._replace(epoch=4)) == []
-    assert world.expected.true_watermark == 1
+    assert world.expected.surviving_committed_end == 1
     assert world.expected.generation == 4
     assert wrong("led", world.event(1)._replace(epoch=5)) == []
 

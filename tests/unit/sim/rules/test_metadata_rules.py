@@ -16,7 +16,7 @@ from minikafka.core.metadata.image_parts import (
     TopicImage,
 )
 from minikafka.core.metadata.metadata_records import PartitionChanged
-from minikafka.sim.model.metadata_history import Recorded
+from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import metadata_rules
 from minikafka.sim.rules.invariants import REGISTERED, ApplyEvent
@@ -46,7 +46,7 @@ def wrong(
     names = {topic.topic_id: "t"}
     image = MetadataImage(config, brokers=brokers, topics={"t": topic}, topic_names=names)
     record = PartitionChanged(topic.topic_id, 0, isr, leader, 0, 0, elr=elr)
-    recorded = Recorded(ClusterModel(), 1, 0, record, image, image, image)
+    recorded = MetadataRecordEvent(ClusterModel(), 1, 0, record, image, image, image)
     delta = delta or MetadataDelta(partitions_changed=(PARTITION,))
     events = {"recorded": recorded, "applied": ApplyEvent(1, image, delta)}
     return [

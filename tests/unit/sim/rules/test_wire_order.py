@@ -19,7 +19,7 @@ from minikafka.core.wire.produce import (
 )
 from minikafka.core.wire.shapes import Shape, build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
-from minikafka.sim.rules.wire_order import WireOrder, produce_acks
+from minikafka.sim.rules.wire_order import WireOrder, parse_produce_acks
 from tests.support.work import worked
 
 PORT = 9092
@@ -174,7 +174,7 @@ def test_acks_are_parsed_after_unknown_tagged_header_fields(cuts: tuple[int, ...
 def test_partial_produce_request_never_yields_wrong_acks() -> None:
     for version in PRODUCE_VERSIONS:
         frame = produce(1, 0, version, transactional_id="t" * 200)
-        said = [produce_acks(frame[:end], 12, version) for end in range(len(frame))]
+        said = [parse_produce_acks(frame[:end], 12, version) for end in range(len(frame))]
         assert said == sorted(said, key=lambda acks: acks is not None)
         assert set(said) == {None, 0}
 

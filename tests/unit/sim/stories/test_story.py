@@ -8,8 +8,8 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash, FailedStart, Pause, Restart
 from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
-from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, fault_step
-from minikafka.sim.stories.story import lost_record, story
+from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, build_fault_step
+from minikafka.sim.stories.story import find_ack_of_lost_record, story
 
 PLACE = TopicPartition("orders", 0)
 OTHER = TopicPartition("orders", 1)
@@ -26,7 +26,7 @@ def of_record(at_s: float, kind: StepKind, broker: int, **details: Any) -> Clust
 
 
 LIFE = [
-    fault_step(0.5, Crash(1)),
+    build_fault_step(0.5, Crash(1)),
     of_record(1.0, "stored", 1),
     of_record(1.1, "copied", 3, other=1),
     of_record(1.2, "copied", 2, other=1),
@@ -34,7 +34,7 @@ LIFE = [
     of_record(1.3, "acknowledged", 1, text="1"),
     of_record(1.4, "delivered", 1),
     of_record(1.5, "delivered", 1),
-    fault_step(2.0, Crash(1)),
+    build_fault_step(2.0, Crash(1)),
     step(2.1, "elected", 2, partition=PLACE, epoch=1),
     of_record(3.0, "truncated", 1, other=2, text="lost"),
     step(4.0, "isr", 2, partition=PLACE, isr=(1, 2)),
@@ -57,7 +57,11 @@ def test_story_of_a_record_shows_only_the_steps_that_affected_it() -> None:
 
 
 def test_story_keeps_the_last_of_equal_faults_and_all_different_ones() -> None:
-    pauses = [fault_step(1.0, Pause(1)), fault_step(2.0, Pause(1)), fault_step(3.0, Pause(2))]
+    pauses = [
+        build_fault_step(1.0, Pause(1)),
+        build_fault_step(2.0, Pause(1)),
+        build_fault_step(3.0, Pause(2)),
+    ]
     lines = story(pauses, Subject(PLACE), [])
     assert lines == [f"  2.000 s  {Pause(1)}", f"  3.000 s  {Pause(2)}"]
 
@@ -76,25 +80,27 @@ def test_long_story_keeps_its_beginning_and_its_end() -> None:
 
 def test_first_lost_record_is_found() -> None:
     """It was acknowledged, and its leader does not have it any more."""
-    lost = lost_record(LIFE)
+    lost = find_ack_of_lost_record(LIFE)
     assert lost is not None
     assert (lost.partition, lost.start, lost.text) == (PLACE, 5, "1")
-    assert lost_record([each for each in LIFE if each.kind != "acknowledged"]) is None
-    assert lost_record([each._replace(text="") for each in LIFE]) is None
+    assert (
+        find_ack_of_lost_record([each for each in LIFE if each.kind != "acknowledged"]) is None
+    )
+    assert find_ack_of_lost_record([each._replace(text="") for each in LIFE]) is None
 
 
 def test_story_of_a_down_broker_starts_at_its_final_outage() -> None:
     """Restarts that worked come before the outage; further failures add nothing."""
     steps = [
-        fault_step(1.0, Crash(1)),
-        fault_step(2.0, Restart(1)),
-        fault_step(3.0, Crash(1, "power")),
-        fault_step(4.0, Restart(1)),
-        fault_step(4.0, FailedStart(1, "damaged")),
-        fault_step(5.0, Crash(1)),
-        fault_step(6.0, Restart(1)),
-        fault_step(6.0, FailedStart(1, "damaged")),
-        fault_step(7.0, Crash(2)),
+        build_fault_step(1.0, Crash(1)),
+        build_fault_step(2.0, Restart(1)),
+        build_fault_step(3.0, Crash(1, "power")),
+        build_fault_step(4.0, Restart(1)),
+        build_fault_step(4.0, FailedStart(1, "damaged")),
+        build_fault_step(5.0, Crash(1)),
+        build_fault_step(6.0, Restart(1)),
+        build_fault_step(6.0, FailedStart(1, "damaged")),
+        build_fault_step(7.0, Crash(2)),
     ]
     assert story(steps, Subject(), ["no broker is running"], down=[1, 2]) == [
         "  3.000 s  broker 1 lost power",
@@ -125,7 +131,7 @@ def test_story_of_a_group_shows_its_generations_and_commits_for_the_partition() 
         step(2.0, "offset", 1, partition=PLACE, start=4, end=4, name="g"),
         step(2.0, "offset", 1, partition=OTHER, start=4, end=4, name="g"),
         step(3.0, "elected", 2, partition=place, epoch=1),
-        fault_step(3.5, Crash("worker")),
+        build_fault_step(3.5, Crash("worker")),
     ]
     assert story(steps, Subject(PLACE, group="g"), []) == [
         "  1.000 s  group g: generation 1 with no members",
