@@ -127,10 +127,10 @@ def format_client_access(command: str, access: ClientAccess) -> str:
 
     if access.lacks:
         show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])
-    return format_security_properties(client_settings("java", access))
+    return security_lines(client_settings("java", access))
 
 
-def format_security_properties(settings: Mapping[str, str]) -> str:
+def security_lines(settings: Mapping[str, str]) -> str:
     """Return the settings of a Java client that concern security, as lines of a properties file."""
     return "".join(
         f"{name}={''.join(map(_escape_for_properties, text))}\n"

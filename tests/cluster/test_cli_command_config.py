@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cli.broker_settings import format_security_properties
+from minikafka.cli.broker_settings import security_lines
 from tests.support.tls_files import TlsFiles
 
 PROTOCOLS = {
@@ -52,7 +52,7 @@ def run(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> Run:
     def run(settings: Mapping[str, str], *arguments: str) -> tuple[int, str, str]:
         file = tmp_path / "client.properties"
         servers = f"bootstrap.servers={settings['bootstrap.servers']}\n"
-        file.write_text(servers + format_security_properties(settings))
+        file.write_text(servers + security_lines(settings))
         code = main([*arguments, "--command-config", str(file)])
         sys.stdout.flush()
         printed = capfd.readouterr()

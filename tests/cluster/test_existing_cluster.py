@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from minikafka import Cluster
-from minikafka.cli.broker_settings import format_security_properties
+from minikafka.cli.broker_settings import security_lines
 from minikafka.core.wire.releases import RELEASES
 from tests.support.portable_suite import PORTABLE
 
@@ -151,9 +151,7 @@ def test_kafka_command_config_connects_to_a_secured_cluster(pytester: pytest.Pyt
     with Cluster(1, security="sasl_ssl") as cluster:
         pytester.runpytest_inprocess(*OPTIONS).assert_outcomes(passed=2)
         settings = cluster.client_settings("java", mechanism="SCRAM-SHA-512")
-        pytester.path.joinpath("client.properties").write_text(
-            format_security_properties(settings)
-        )
+        pytester.path.joinpath("client.properties").write_text(security_lines(settings))
         servers = f"--kafka-bootstrap={cluster.bootstrap_servers}"
         file = "--kafka-command-config=client.properties"
         result = pytester.runpytest_inprocess(*OPTIONS, servers, file)

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cli.broker_settings import format_security_properties
+from minikafka.cli.broker_settings import security_lines
 from minikafka.cluster.security.client_settings import ClientAccess, client_settings
 from minikafka.core.security.sasl.bearer_tokens import unsecured_token
 from minikafka.core.wire.versions import ApiKey
@@ -265,7 +265,7 @@ def test_kafka_topics_and_minikafka_topics_accept_the_same_command_config(
             has_certificate=listener == "MTLS",
         )
         file = tmp_path / "client.properties"
-        file.write_text(format_security_properties(settings))
+        file.write_text(security_lines(settings))
         same = ("--command-config", str(file))
         where = ("--bootstrap-server", side.address(listener))
         outcome = tools.run("TopicCommand", *where, *same, "--list")

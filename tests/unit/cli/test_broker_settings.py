@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.broker_settings import (
-    format_security_properties,
     read_properties,
+    security_lines,
     warn_about_unused_settings,
 )
 from minikafka.core.base.properties import parse_properties
@@ -64,6 +64,6 @@ def test_no_line_if_all_settings_have_an_effect(capsys: pytest.CaptureFixture[st
 def test_non_ascii_password_is_escaped_for_java_properties() -> None:
     """Java takes a file for Latin-1, so other characters need a code."""
     settings = {"bootstrap.servers": "a:1", "sasl.jaas.config": r'password="a\\ü€😀";'}
-    lines = format_security_properties(settings)
+    lines = security_lines(settings)
     assert lines == 'sasl.jaas.config=password="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
     assert parse_properties(lines.encode()) == {"sasl.jaas.config": r'password="a\\ü€😀";'}
