@@ -27,6 +27,7 @@ def rows(tmp_path: Path, command: str, *options: str) -> list[dict[str, Any]]:
     return found
 
 
+@pytest.mark.long
 def test_slow_follower_delays_writes_with_acks_all(tmp_path: Path) -> None:
     """As long as it is in sync; a follower that is cut off leaves the ISR."""
     options = ("--acks=all", "--delay=150", "--seconds=0.5", "--rate=20")
@@ -37,6 +38,7 @@ def test_slow_follower_delays_writes_with_acks_all(tmp_path: Path) -> None:
     assert "Writes paused for" in cut["sentence"]
 
 
+@pytest.mark.long
 def test_clean_restart_of_all_brokers_loses_nothing(tmp_path: Path) -> None:
     """Each hands its leadership over first."""
     (row,) = rows(
@@ -46,6 +48,7 @@ def test_clean_restart_of_all_brokers_loses_nothing(tmp_path: Path) -> None:
     assert [each["brokers"] for each in row["faults"]] == [[1], [2], [3]]
 
 
+@pytest.mark.long
 def test_consumer_that_commits_each_record_waits_for_a_coordinator(tmp_path: Path) -> None:
     """Automatic commits do not hold up the records."""
     (row,) = rows(
@@ -66,6 +69,7 @@ def test_eager_rebalance_pauses_more_partitions_than_the_consumer_protocol(
     assert [row["figures"]["partitions that stood still"] for row in found] == ["6", "2"]
 
 
+@pytest.mark.long
 def test_consumer_crash_repeats_the_records_since_the_last_commit(tmp_path: Path) -> None:
     small = ("--crashes=1", "--records=100", "--seconds=0.3", "--rate=20")
     each, rare = rows(

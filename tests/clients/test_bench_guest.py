@@ -194,6 +194,7 @@ def test_failed_repair_is_named_with_its_command_and_without_passwords(host):
     assert ("trial", 0) not in host.layout()
 
 
+@pytest.mark.long
 def test_custom_link_command_is_exempt_from_built_in_limits(host):
     (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
     command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
@@ -202,6 +203,7 @@ def test_custom_link_command_is_exempt_from_built_in_limits(host):
     assert (host.folder / "ran").read_text().split() == ["None", "healed", "10.0", "healed"]
 
 
+@pytest.mark.long
 def test_group_with_members_is_refused(host):
     """The run would take partitions from the user's application."""
     servers = {"bootstrap.servers": host.cluster.bootstrap_servers}

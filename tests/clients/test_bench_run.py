@@ -50,6 +50,7 @@ def run(tmp_path):
     return rows
 
 
+@pytest.mark.long
 def test_isolated_leader_loses_records_only_with_acks_1(run, capsys):
     """The figures, the story and the exit code agree."""
     text = f'{ISOLATED}[sweep]\n"producers.config.acks" = ["1", "all"]\n[expect]\nlost = 0\n'
@@ -94,6 +95,7 @@ def test_killed_member_repeats_what_it_had_not_committed(run):
     assert (each["story"], rare["story"]["kind"]) == (None, "repeated")
 
 
+@pytest.mark.long
 def test_retry_without_idempotence_stores_a_record_twice(run):
     """The connection is reset while a response is under way."""
     faults = """
@@ -118,6 +120,7 @@ how = "reset"
     assert (safe["duplicated"], safe["stored"]) == (0, 80)
 
 
+@pytest.mark.long
 def test_lag_includes_records_whose_acknowledgement_is_late(run):
     """A batch of 20 is in the log for 0.3 s before it is processed, and acknowledged after 1 s."""
     faults = "".join(
@@ -160,6 +163,7 @@ def test_other_clients_write_and_read_through_a_crash(run, client, security):
     assert 0 < row["new_leader_s"] < row["next_write_s"]
 
 
+@pytest.mark.long
 def test_external_producer_is_measured_by_log_offsets(run, tmp_path):
     """Its exit code and last output are in a note."""
     (tmp_path / "shop.py").write_text(
@@ -187,6 +191,7 @@ def test_external_producer_is_measured_by_log_offsets(run, tmp_path):
     assert any("exit code 1" in note and "sold out" in note for note in row["notes"])
 
 
+@pytest.mark.long
 def test_run_on_an_existing_cluster_uses_fault_commands_and_spares_existing_topics(
     run, tmp_path, capsys
 ):
@@ -217,6 +222,7 @@ def test_bench_lists_and_shows_its_files(capsys):
     assert "[[faults]]" in capsys.readouterr().out
 
 
+@pytest.mark.long
 def test_fault_that_did_not_take_place_is_named(run, capsys):
     """The load can end before a fault or a repetition, and a rule can meet no request."""
     faults = """faults = [
@@ -248,6 +254,7 @@ def test_rack_crash_hits_all_its_brokers_and_the_pause_is_explained(run):
     assert "the ISR was smaller than min.insync.replicas=2" in row["sentence"]
 
 
+@pytest.mark.long
 def test_deployment_counts_each_rebalance_and_static_members_have_none(run):
     """Each of two members leaves and joins, and the eager protocol revokes all partitions."""
     fault = 'faults = [{ do = "stop", client = "each of billing", seconds = 5 }]\n'
@@ -264,6 +271,7 @@ def test_deployment_counts_each_rebalance_and_static_members_have_none(run):
     assert static["stopped_s"] == pytest.approx(10, abs=0.5)
 
 
+@pytest.mark.long
 def test_finished_rows_survive_a_failing_row(run, capsys):
     """The second row restarts a broker that is running."""
     fault = 'faults = [{ broker = 1 }]\nsweep."faults.do" = ["pause", "restart"]\n'
@@ -322,6 +330,7 @@ def test_keys_go_where_the_partitioner_of_the_library_puts_them(client):
     assert [placed[key] for key in keys] == partition_for_each_key(plan, 7)
 
 
+@pytest.mark.long
 def test_terminal_shows_the_figures_of_groups_and_titles_as_text(run, capsys, monkeypatch):
     """The terminal's library would read square brackets as markup."""
     monkeypatch.setattr(bench, "on_terminal", lambda: True)

@@ -73,6 +73,7 @@ def test_two_members_split_the_partitions_and_one_takes_over_when_the_other_leav
     b.close()
 
 
+@pytest.mark.long
 def test_producer_continues_after_a_leader_crash(kafka: Cluster) -> None:
     write(kafka, b"1")
     leader = kafka.leader("orders", 0)
@@ -83,6 +84,7 @@ def test_producer_continues_after_a_leader_crash(kafka: Cluster) -> None:
     kafka.wait_in_sync("orders", timeout=T)
 
 
+@pytest.mark.long
 def test_records_survive_a_crash_of_all_brokers(kafka: Cluster) -> None:
     write(kafka, b"1")
     for broker in kafka.brokers:
@@ -93,6 +95,7 @@ def test_records_survive_a_crash_of_all_brokers(kafka: Cluster) -> None:
     kafka.wait_until(lambda: values(kafka) == [b"1", b"2"], timeout=T)
 
 
+@pytest.mark.long
 def test_consumer_continues_after_a_coordinator_crash(kafka: Cluster) -> None:
     write(kafka, b"1")
     a = consumer(kafka)
@@ -104,6 +107,7 @@ def test_consumer_continues_after_a_coordinator_crash(kafka: Cluster) -> None:
     kafka.wait_consumed("billing", timeout=T)
 
 
+@pytest.mark.long
 def test_committed_offsets_survive_a_coordinator_crash(kafka: Cluster) -> None:
     write(kafka, b"1", b"2")
     a = consumer(kafka, **{"enable.auto.commit": False})
@@ -115,6 +119,7 @@ def test_committed_offsets_survive_a_coordinator_crash(kafka: Cluster) -> None:
     b.close()
 
 
+@pytest.mark.long
 def test_transaction_commits_after_a_coordinator_crash(kafka: Cluster) -> None:
     producer = confluent_kafka.Producer(client(kafka, **{"transactional.id": "x"}))
     producer.init_transactions(T)
@@ -126,6 +131,7 @@ def test_transaction_commits_after_a_coordinator_crash(kafka: Cluster) -> None:
     kafka.wait_for_records("orders", 1, timeout=T)
 
 
+@pytest.mark.long
 @pytest.mark.kafka(config={"min.insync.replicas": 2})
 def test_isolated_leader_is_replaced_and_rejoins_the_isr(kafka: Cluster) -> None:
     old = kafka.leader("orders", 0)
@@ -145,6 +151,7 @@ def test_consumer_keeps_reading_after_a_clock_advance(kafka: Cluster) -> None:
     a.close()
 
 
+@pytest.mark.long
 def test_consumer_reads_every_record_after_a_rolling_restart(kafka: Cluster) -> None:
     a = consumer(kafka)
     for broker in kafka.brokers:
@@ -156,6 +163,7 @@ def test_consumer_reads_every_record_after_a_rolling_restart(kafka: Cluster) -> 
     a.close()
 
 
+@pytest.mark.long
 async def test_aiokafka_clients_continue_after_a_leader_crash() -> None:
     async with AsyncCluster(brokers=3) as kafka:
         await kafka.create_topic("orders")

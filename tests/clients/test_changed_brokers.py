@@ -17,6 +17,7 @@ from tests.support.both_worlds import in_both, producing
 from tests.support.http_api import serving
 
 
+@pytest.mark.long
 @in_both
 def test_client_follows_a_broker_to_its_new_port(run):
     """The old address refuses connections, and a later restart keeps the new one."""
@@ -60,6 +61,7 @@ def test_restart_config_applies_only_to_the_restarted_broker(run):
     run(body)
 
 
+@pytest.mark.long
 @in_both
 def test_rolling_upgrade_keeps_records_and_feature_levels(run):
     """As in Kafka, only `kafka-features` raises the levels."""
@@ -82,6 +84,7 @@ def test_rolling_upgrade_keeps_records_and_feature_levels(run):
     run(body, version="3.9")
 
 
+@pytest.mark.long
 def test_librdkafka_uses_the_versions_of_each_broker():
     """The upgraded broker gets a newer Produce request than the old one."""
     with Cluster(2, version="3.0") as cluster:

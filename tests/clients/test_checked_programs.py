@@ -50,6 +50,7 @@ MISTAKES: dict[str, Any] = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_check_names_the_cause_of_each_known_bug(mistake: str) -> None:
     options, finding = MISTAKES[mistake]
@@ -186,6 +187,7 @@ def test_check_judges_results_in_a_database_or_sent_over_http(
     assert found(program, **{**SERVICE, **options}) == findings
 
 
+@pytest.mark.long
 def test_check_finds_a_write_dropped_while_a_relayed_server_is_down(tmp_path: Path) -> None:
     """The check knows nothing about the server but its address."""
     rows = tmp_path / "rows"

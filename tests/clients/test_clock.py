@@ -55,6 +55,7 @@ def assigned(kafka: Cluster) -> dict[str, int]:
     }
 
 
+@pytest.mark.long
 def test_killed_consumer_loses_its_partitions_and_a_live_one_takes_over(
     kafka: Cluster, consumers: dict[str, subprocess.Popen[bytes]]
 ) -> None:
@@ -71,6 +72,7 @@ def test_killed_consumer_loses_its_partitions_and_a_live_one_takes_over(
     until(lambda: assigned(kafka) == {"second": PARTITIONS}, "the live consumer has them all")
 
 
+@pytest.mark.long
 def test_live_consumer_survives_a_rebalance_that_begins_in_an_advance(
     kafka: Cluster, consumers: dict[str, subprocess.Popen[bytes]]
 ) -> None:

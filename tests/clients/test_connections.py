@@ -115,6 +115,7 @@ def test_failed_login_is_recorded_as_the_close_reason():
     assert (found.listener, found.reason) == ("SASL_PLAINTEXT", "its login failed")
 
 
+@pytest.mark.long
 async def test_connection_log_evicts_only_closed_connections():
     """An old connection that is open stays, and a restore empties the list unless it keeps it."""
     async with AsyncCluster(1) as cluster:

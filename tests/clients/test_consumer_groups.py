@@ -81,6 +81,7 @@ def test_members_share_the_partitions_and_read_every_record(
     assert group(kafka).state.value in {"Stable", "Reconciling"}
 
 
+@pytest.mark.long
 def test_remaining_member_takes_over_without_repeating_committed_records(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
@@ -112,6 +113,7 @@ def test_restarted_consumer_resumes_at_the_committed_offset(
     assert read(again) == [(p, RECORDS // PARTITIONS) for p in range(PARTITIONS)]
 
 
+@pytest.mark.long
 @pytest.mark.kafka(
     config={
         **QUICK,
@@ -188,6 +190,7 @@ def test_regex_subscription_reads_matching_topics(
     until(lambda: set(everything()) <= set(read(reader)), "it does not read what is there")
 
 
+@pytest.mark.long
 def test_group_migrates_from_the_classic_to_the_consumer_protocol_online(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
@@ -220,6 +223,7 @@ def test_group_goes_back_to_the_classic_protocol(
         assert group(kafka) is None
 
 
+@pytest.mark.long
 @pytest.mark.kafka(config={**QUICK, "group.consumer.session.timeout.ms": 2_000})
 def test_member_that_exceeds_max_poll_interval_is_replaced_and_cannot_commit(
     kafka: Cluster, join: Callable[..., Member]

@@ -67,6 +67,7 @@ def passes(folder: Path, *arguments: str, **variables: str) -> str:
     return done.stdout.splitlines()[-1]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("environment", "tests"),
     [
@@ -88,6 +89,7 @@ def test_failover_works_with_patched_time_event_loops_and_fork(
     assert passes(tmp_path, *early, ENVIRONMENT=environment).startswith(f"{tests} passed")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "security", ["plaintext", pytest.param("sasl_ssl", marks=pytest.mark.long)]
 )
@@ -108,6 +110,7 @@ def test_django_reads_the_address_in_its_settings(security: str, tmp_path: Path)
     assert passes(tmp_path, "-pdjango").startswith("2 passed")
 
 
+@pytest.mark.long
 def test_freezegun_imports_no_broker() -> None:
     """freezegun reads the names of all modules, also in a run that needs no cluster."""
     code = (

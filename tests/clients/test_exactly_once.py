@@ -232,6 +232,7 @@ def copied_while_killing(kafka: Cluster, client: str, records: int, kills: int) 
     assert killed == kills
 
 
+@pytest.mark.long
 def test_exactly_once_survives_a_broker_kill_and_an_application_kill(
     client: str, kafka: Cluster
 ) -> None:

@@ -82,6 +82,7 @@ def test_members_of_a_share_group_are_waited_for(kafka: Cluster) -> None:
 
 
 # The long session gives the members a long time for their positions.
+@pytest.mark.long
 @pytest.mark.kafka(config={"broker.session.timeout.ms": 120_000})
 def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(
     kafka: Cluster,
@@ -104,6 +105,7 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(
             kafka.wait_until(lambda: kafka.group("billing").committed, PATIENCE_S)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("timeout", [None, 0, 3_600])
 def test_wait_returns_for_a_paused_consumer(
     kafka: Cluster, timeout: float | None, caplog: pytest.LogCaptureFixture

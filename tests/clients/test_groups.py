@@ -85,6 +85,7 @@ def test_members_share_the_partitions_and_read_every_record(
     until(lambda: set(everything()) <= set(read(first, second)), "they do not read all")
 
 
+@pytest.mark.long
 @each_client()
 def test_remaining_member_takes_over_without_repeating_committed_records(
     client: str, kafka: Cluster, join: Callable[..., Member]
@@ -118,6 +119,7 @@ def test_restarted_consumer_resumes_at_the_committed_offset(
     assert read(again) == [(p, RECORDS // PARTITIONS) for p in range(PARTITIONS)]
 
 
+@pytest.mark.long
 @each_client(by_day="aiokafka")
 @pytest.mark.kafka(
     config={
@@ -150,6 +152,7 @@ def test_group_keeps_its_offsets_and_continues_after_a_coordinator_crash(
     second.commit()
 
 
+@pytest.mark.long
 def test_different_client_libraries_share_one_group(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
@@ -176,6 +179,7 @@ def test_static_member_comes_back_without_a_rebalance(
     assert first.owned == frozenset(range(PARTITIONS)) - mine
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("client", ["confluent_kafka"])
 def test_cooperative_sticky_members_share_the_partitions(
     client: str, kafka: Cluster, join: Callable[..., Member]
@@ -208,6 +212,7 @@ def test_group_without_offsets_follows_auto_offset_reset(
     assert (min(read(reader))[1] == 0) is (reset == "earliest")
 
 
+@pytest.mark.long
 @pytest.mark.kafka(config={"group.min.session.timeout.ms": 1_000})
 def test_member_that_exceeds_max_poll_interval_is_replaced_and_cannot_commit(
     kafka: Cluster, join: Callable[..., Member]

@@ -68,6 +68,7 @@ def test_kafka_python_lists_three_brokers(bootstrap_servers: str) -> None:
     assert [f"{each['host']}:{each['port']}" for each in by_id] == bootstrap_servers.split(",")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("codec", CODECS)
 def test_kafka_python_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]

@@ -63,6 +63,7 @@ def test_kcat_lists_three_brokers(bootstrap_servers: str) -> None:
     assert [address for _, address in by_id] == bootstrap_servers.split(",")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("codec", CODECS)
 def test_kcat_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]

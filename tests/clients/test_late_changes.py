@@ -43,6 +43,7 @@ async def listed_topics(cluster, waits):
         await admin.close()
 
 
+@pytest.mark.long
 async def test_transaction_marker_delay_holds_back_the_last_stable_offset():
     async with AsyncCluster(1, {MARKERS: 30_000}) as cluster:
 
@@ -55,6 +56,7 @@ async def test_transaction_marker_delay_holds_back_the_last_stable_offset():
         assert await stable_offsets(cluster, waits) == (0, 2)
 
 
+@pytest.mark.long
 async def test_metadata_delay_hides_a_new_topic_at_first():
     async with AsyncCluster(1, {METADATA: 500}) as cluster:
 

@@ -52,6 +52,7 @@ def test_connections_reach_the_running_brokers_in_turn(run):
     run(body)
 
 
+@pytest.mark.long
 def test_librdkafka_bootstraps_again_over_tls():
     """All addresses that the client has learnt are gone (KIP-899)."""
     with Cluster(1, security="ssl") as cluster:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
@@ -35,6 +36,7 @@ async def test_failover_keeps_records_in_order_on_sockets(async_kafka):
     await failover(async_kafka)
 
 
+@pytest.mark.long
 @sim.test(seeds=3)
 async def test_failover_keeps_records_in_order_in_virtual_time(s):
     await failover(s.cluster)

@@ -157,6 +157,7 @@ def kafka_broker() -> Iterator[Cluster]:
         yield cluster
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "produce", [confluent, kafka_python, aiokafka], ids=lambda client: client.__name__
 )

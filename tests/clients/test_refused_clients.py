@@ -94,6 +94,7 @@ def test_librdkafka_reports_why_authentication_failed(secured: Secured, case: st
     assert any(CASES[case][2] in words for words in found), found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("case", CASES)
 def test_kafka_python_fails_to_bootstrap_with_bad_credentials(
     secured: Secured, case: str, monkeypatch: pytest.MonkeyPatch

@@ -167,6 +167,7 @@ each_app = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.long
 @each_app
 def test_running_client_continues_after_a_restore_that_keeps_clients(
     kafka: Cluster, application: Callable[[str], App]
@@ -186,6 +187,7 @@ def test_running_client_continues_after_a_restore_that_keeps_clients(
     assert found == dict(zip([0, 1, 5, 6], FIRST + LAST, strict=True))
 
 
+@pytest.mark.long
 @each_app
 def test_plain_restore_undoes_offsets_under_a_running_client(
     kafka: Cluster, application: Callable[[str], App]
@@ -207,6 +209,7 @@ def test_plain_restore_undoes_offsets_under_a_running_client(
     assert found == list(enumerate(FIRST + LAST))
 
 
+@pytest.mark.long
 @each_app
 def test_new_client_does_not_wait_for_members_of_the_snapshot(
     kafka: Cluster, application: Callable[[str], App]
@@ -223,6 +226,7 @@ def test_new_client_does_not_wait_for_members_of_the_snapshot(
         assert app.read(FIRST[1]) == FIRST[1:]
 
 
+@pytest.mark.long
 def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> None:
     """It does not poll, so the next rebalance would wait five minutes for it."""
     snapshot = kafka.snapshot()
@@ -237,6 +241,7 @@ def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> N
             assert app.read(LAST[-1]) == LAST
 
 
+@pytest.mark.long
 def test_slow_new_member_joins_while_an_abandoned_consumer_is_removed(
     kafka: Cluster,
 ) -> None:
@@ -264,6 +269,7 @@ def test_running_consumer_that_loses_its_topic_causes_a_warning(kafka: Cluster) 
         assert "orders" not in kafka.overview().topics
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("error")
 def test_consumer_that_was_left_open_vanishes_with_its_topic(kafka: Cluster) -> None:
     """A test that forgets to close its consumer causes no warning, and leaves no group."""

@@ -47,6 +47,7 @@ def test_rotated_certificate_affects_one_broker_and_lasts_until_a_restore():
         assert handshake(cluster, 2) == first
 
 
+@pytest.mark.long
 def test_librdkafka_rejects_an_expired_certificate_only_when_it_reconnects(capfd):
     with Cluster(1, security="ssl") as cluster:
         cluster.create_topic("orders")

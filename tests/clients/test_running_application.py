@@ -84,6 +84,7 @@ def run_suite(pytester: pytest.Pytester, words: str, tests: int, start: str) -> 
     ).assert_outcomes(passed=tests)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("words", "start"), [("aiokafka latest", "late"), ("confluent-kafka latest", "ready")]
 )

@@ -236,6 +236,7 @@ def test_client_retries_some_errors_three_times(cluster, status, times, works):
         assert isinstance(client.get_subjects(), list)
 
 
+@pytest.mark.long
 def test_slow_registry_times_the_client_out_and_still_stops():
     """A request that waits does not keep the cluster from closing."""
     with Cluster(1, schema_registry=True) as kafka:

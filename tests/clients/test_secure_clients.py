@@ -82,6 +82,7 @@ def test_user_names_and_passwords_can_contain_special_characters(
     assert len(admin.list_topics(timeout=30).brokers) == 2
 
 
+@pytest.mark.long
 async def test_client_authenticates_again_over_the_same_connection() -> None:
     """The session lasts a second, and the client works on (KIP-368)."""
     config = {"connections.max.reauth.ms": 1500}

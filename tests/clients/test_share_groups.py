@@ -154,6 +154,7 @@ def test_released_record_is_redelivered_up_to_the_delivery_limit(
     assert sorted(sharer.got) == [0, *[1] * LIMIT, 2, 3]
 
 
+@pytest.mark.long
 @one_partition
 def test_expired_acquisition_lock_redelivers_the_record_to_another_member(
     kafka: Cluster, join: Callable[[], Sharer]
@@ -166,6 +167,7 @@ def test_expired_acquisition_lock_redelivers_the_record_to_another_member(
     assert second.got == [0]
 
 
+@pytest.mark.long
 @pytest.mark.kafka(brokers=3, topics={"orders": 1}, config={**QUICK, **FAILOVER})
 def test_acknowledged_records_are_not_redelivered_after_a_leader_crash(
     kafka: Cluster, join: Callable[[], Sharer]

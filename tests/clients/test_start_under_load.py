@@ -51,6 +51,7 @@ def start_beside_clients(project: Project, port: int, options: str) -> None:
     )
 
 
+@pytest.mark.long
 def test_declared_topics_and_input_are_ready_before_the_first_client_writes(
     tmp_path: Path,
 ) -> None:

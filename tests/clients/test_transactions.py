@@ -41,6 +41,7 @@ def committed(kafka: Cluster, count: int) -> list[tuple[int, int, bytes]]:
     return sorted(found)
 
 
+@pytest.mark.long
 def test_aiokafka_commits_and_aborts(kafka: Cluster) -> None:
     """Markers take an offset each; what was aborted is not read."""
     aiokafka = pytest.importorskip("aiokafka")
@@ -86,6 +87,7 @@ def test_confluent_commits_and_aborts(kafka: Cluster) -> None:
     assert committed(kafka, len(WANT)) == WANT
 
 
+@pytest.mark.long
 def test_a_second_producer_fences_the_first(kafka: Cluster) -> None:
     """The first producer's open transaction is aborted, and its commit fails."""
     confluent = pytest.importorskip("confluent_kafka")
@@ -108,6 +110,7 @@ def test_a_second_producer_fences_the_first(kafka: Cluster) -> None:
     gc.collect()
 
 
+@pytest.mark.long
 def test_offsets_in_a_transaction_are_committed_only_if_it_commits(kafka: Cluster) -> None:
     confluent = pytest.importorskip("confluent_kafka")
     for number in range(4):

@@ -49,6 +49,7 @@ def test_drop_connects_stalls_only_new_connections_until_heal(run):
     run(body, brokers=2)
 
 
+@pytest.mark.long
 @on_linux
 @in_both
 def test_connect_hangs_after_a_power_loss_and_is_refused_after_a_kill(run):
@@ -107,6 +108,7 @@ def test_drop_connects_accepts_but_stays_silent_outside_linux(monkeypatch):
     on_sockets(body, brokers=1)
 
 
+@pytest.mark.long
 @on_linux
 def test_librdkafka_reports_its_connection_timeout(capfd):
     """The client is still in its state CONNECT, so the TCP handshake has not ended."""

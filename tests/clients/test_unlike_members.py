@@ -67,6 +67,7 @@ def partitions_of(assignment: bytes) -> list[int]:
     return found
 
 
+@pytest.mark.long
 def test_mixed_client_group_reads_every_record_and_assigns_no_partition_twice(
     kafka: Cluster,
 ) -> None:

@@ -130,6 +130,7 @@ def test_acks_all_times_out_while_followers_are_cut_off(kafka: Cluster) -> None:
     kafka.wait_until(lambda: [r.value for r in kafka.records("t", PARTITION)] == [b"late"])
 
 
+@pytest.mark.long
 def test_acks_all_fails_in_a_producer_while_followers_are_cut_off(kafka: Cluster) -> None:
     made = producer(kafka, acks="all", request_timeout_ms=300, message_timeout_ms=1_000)
     cut_followers_off(kafka)
@@ -139,6 +140,7 @@ def test_acks_all_fails_in_a_producer_while_followers_are_cut_off(kafka: Cluster
     assert error.code() in {codes._MSG_TIMED_OUT, codes.REQUEST_TIMED_OUT}
 
 
+@pytest.mark.long
 @pytest.mark.kafka(
     voters=1,
     config={

@@ -188,6 +188,7 @@ def test_megabyte_of_random_bytes_closes_the_connection(address: str, seed: int)
     assert closes(address, random.Random(seed).randbytes(MIB))
 
 
+@pytest.mark.long
 @needs_proc
 def test_bad_input_leaves_no_memory_and_no_socket_behind(
     kafka: Cluster, address: str, bystander: Bystander
@@ -211,7 +212,7 @@ def test_bad_input_leaves_no_memory_and_no_socket_behind(
 
 
 @needs_proc
-@pytest.mark.slow
+@pytest.mark.long
 def test_thousands_of_half_open_connections_leave_nothing_behind(
     kafka: Cluster, address: str, bystander: Bystander
 ) -> None:

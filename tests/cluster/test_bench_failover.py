@@ -62,6 +62,7 @@ def check(failover, fault, target, client, *options, virtual=False):
     assert (controlled_s > 0) == (target in ("controller", "both"))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("fault", "target", "client", "virtual"),
     [("kill", "both", "confluent", False), ("cut", "controller", "aiokafka", True)],
@@ -91,6 +92,7 @@ def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, clie
     check(failover, fault, target, client, "--processes")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("fault", ["kill", "cut-in"])
 def test_failed_controller_does_not_cost_the_leader_its_isr(failover, fault):
     """With slow links between the other two voters, their own heartbeats would time out."""
@@ -101,12 +103,14 @@ def test_failed_controller_does_not_cost_the_leader_its_isr(failover, fault):
     assert "set_link" not in [span["do"] for span in row["faults"]]
 
 
+@pytest.mark.long
 def test_json_reports_no_lag_that_the_run_did_not_have(failover, tmp_path):
     """The followers of a leader that is alone are cut off, not delayed."""
     failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
     assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
 
 
+@pytest.mark.long
 def test_cut_is_an_alias_of_isolate(failover):
     """Both names cause the same fault, and a row has the name that the user gave."""
     options = ("--fault=isolate,cut", "--acks=all", "--lag=0")
@@ -115,6 +119,7 @@ def test_cut_is_an_alias_of_isolate(failover):
     assert all("isolate" in [span["do"] for span in row["faults"]] for row in rows)
 
 
+@pytest.mark.long
 def test_config_replaces_the_sweep_of_the_same_setting(failover):
     """`--config` is not overridden by the default of `--min-insync-replicas`."""
     options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")

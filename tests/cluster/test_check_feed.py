@@ -48,6 +48,7 @@ if os.path.getsize(sys.argv[1]) == 4:
 """
 
 
+@pytest.mark.long
 @pytest.mark.client
 async def test_input_topic_is_detected_for_a_program_that_exits_when_idle() -> None:
     """Such a program may end before it asks for its offsets, or directly afterwards."""

@@ -37,6 +37,7 @@ def cli(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> Cli:
     return run
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("cluster", [None, "2.8"], indirect=True)
 def test_group_is_reset_described_and_deleted(cluster: Cluster, cli: Cli) -> None:
     assert "there is no group 'billing'" in cli("groups reset billing --to 3", 1)
@@ -107,6 +108,7 @@ def test_invalid_alteration_changes_nothing(cli: Cli) -> None:
     assert cli("topics describe orders") == before
 
 
+@pytest.mark.long
 def test_commands_outlast_the_failover_of_the_first_broker(cluster: Cluster, cli: Cli) -> None:
     cli("groups reset billing --to 3 --topic orders")
     cluster.move_coordinator(group="billing", to=1)

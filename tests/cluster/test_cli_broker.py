@@ -35,6 +35,7 @@ def refused(capsys: pytest.CaptureFixture[str]) -> Refused:
     return Refused(capsys)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_signal_shuts_the_broker_down_cleanly(number: signal.Signals, tmp_path: Path) -> None:
     (port,) = free_ports(1)

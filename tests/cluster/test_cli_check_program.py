@@ -18,7 +18,7 @@ PROGRAM = str(ROOT / "tests" / "support" / "program_with_mistake.py")
 
 
 @pytest.mark.client
-@pytest.mark.slow
+@pytest.mark.long
 def test_check_detects_the_topics_of_a_program_and_reports_its_loss(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -96,7 +96,7 @@ def test_last_output_of_a_program_that_ends_is_shown(
     assert capsys.readouterr().err.startswith("no password\nminikafka check: the program ended")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_signal_also_ends_what_the_program_has_started(
     tmp_path: Path, number: signal.Signals

@@ -83,6 +83,7 @@ def test_commands_work_with_each_security_protocol_and_mechanism(
     assert run(settings, *arguments) == (0, "one coffee\n", "")
 
 
+@pytest.mark.long
 def test_command_config_accepts_bom_crlf_continuations_and_relative_paths(
     cluster: Cluster, tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:

@@ -36,6 +36,7 @@ def exits(process: psutil.Process) -> bool:
     return any(not is_alive(process) for _ in poll_until_timeout(120))
 
 
+@pytest.mark.long
 def test_cluster_is_started_once_and_keeps_its_data(shop: Project) -> None:
     options = "--data data --topic orders:3"
     starts = [shop.start(f"up -d --port 0 {options}") for _ in range(2)]
@@ -58,6 +59,7 @@ def test_cluster_is_started_once_and_keeps_its_data(shop: Project) -> None:
     assert shop.run("consume orders --from-beginning -e")[0] == "tea\n"
 
 
+@pytest.mark.long
 def test_failed_start_shows_its_error_and_exit_code(shop: Project) -> None:
     assert "--topic must look like" in shop.run("up -d --port 0 --topic a:0", code=2)[1]
     with socket.create_server(("127.0.0.1", 0)) as taken:
@@ -66,6 +68,7 @@ def test_failed_start_shows_its_error_and_exit_code(shop: Project) -> None:
     assert "cannot listen on" in err
 
 
+@pytest.mark.long
 def test_down_does_not_kill_a_process_that_reused_the_clusters_pid(shop: Project) -> None:
     shop.up("--brokers 1")
     process = cluster_process(shop)

@@ -76,6 +76,7 @@ def test_http_api_in_the_environment_leads_to_its_brokers_and_registry(
         assert subjects(other.schema_registry_url) == ["orders-value"]
 
 
+@pytest.mark.long
 def test_options_override_the_environment_which_overrides_the_project(
     default: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -107,6 +107,7 @@ def _brokers_at(port: int) -> Sequence[Any]:
     return asyncio.run(asked())
 
 
+@pytest.mark.long
 def test_up_accepts_kafkas_server_properties(tmp_path: Path) -> None:
     """The listener for clients is that of broker 1; one line lists what has no effect."""
     port, quorum = free_ports(2)
@@ -123,6 +124,7 @@ def test_up_accepts_kafkas_server_properties(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("command", "lines"),
     [(("up", "--brokers", "1", "--http-port", "off"), ["http=off"]), (("broker",), [])],
@@ -144,6 +146,7 @@ def test_container_properties_advertise_internal_and_external_listeners(
         assert addresses_at(outer) == [f"localhost:{outer}"]
 
 
+@pytest.mark.long
 def test_options_replace_settings_of_the_file(tmp_path: Path) -> None:
     """--port replaces both kinds of listeners, and --set is --config."""
     port, quorum = free_ports(2)
@@ -165,6 +168,7 @@ def test_combined_node_starts_from_properties_alone(tmp_path: Path) -> None:
         assert process.wait() == 0
 
 
+@pytest.mark.long
 def test_broker_finds_a_separate_controller(tmp_path: Path) -> None:
     """controller.quorum.bootstrap.servers has no ids, so the broker asks for them."""
     port, quorum = free_ports(2)

@@ -31,6 +31,7 @@ def run(*arguments: str, **more: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.long
 def test_run_passes_addresses_streams_and_the_exit_code_through() -> None:
     """Only the command writes to stdout, and its options are its own."""
     program = (
@@ -50,6 +51,7 @@ def test_run_passes_addresses_streams_and_the_exit_code_through() -> None:
     assert json.loads(done.stdout) == ["from stdin", ["--help", "--"], [], True, "[]", 200]
 
 
+@pytest.mark.long
 def test_signals_reach_the_command_while_the_cluster_runs() -> None:
     """The command can use the cluster in its handler; a signal that ends it gives 128 + number."""
     program = (
@@ -77,6 +79,7 @@ def test_signals_reach_the_command_while_the_cluster_runs() -> None:
         assert process.wait() == 128 + signal.SIGUSR1
 
 
+@pytest.mark.long
 def test_missing_program_exits_with_127() -> None:
     done = run("--brokers", "1", "--", "no-such-program")
     assert (done.returncode, done.stdout) == (127, "")
@@ -107,6 +110,7 @@ def test_input_is_read_back_with_the_settings_for_sasl(tmp_path: Path) -> None:
     assert json.loads(done.stdout).items() >= record.items()
 
 
+@pytest.mark.long
 def test_run_from_env_gives_the_command_the_host_listener() -> None:
     """One node with the id 0, whose first listener is for other containers."""
     inside, outside = free_ports(2)
@@ -166,6 +170,7 @@ def test_background_process_ends_with_the_command() -> None:
     assert (done.returncode, done.stdout) == (0, "started\n")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("advertised", ["localhost", "kafka"])
 def test_compose_file_works_without_the_network_of_docker(
     advertised: str, capfd: pytest.CaptureFixture[str]

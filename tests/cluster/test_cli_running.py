@@ -34,7 +34,7 @@ def running() -> Iterator[str]:
         process.communicate()
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_status_and_fault_commands_control_a_running_cluster(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

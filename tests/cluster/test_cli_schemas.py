@@ -62,6 +62,7 @@ def test_produce_and_consume_interoperate_with_confluent_serializers(
     assert read(cluster.records(kind)[1].value, context(kind)) == value
 
 
+@pytest.mark.long
 def test_schema_file_is_registered_for_keys_and_values(cluster, client, cli, stdin):
     """The input has a byte-order mark, CRLF, an empty line and a tombstone."""
     stdin(b'\xef\xbb\xbf{"name": "k"}|{"name": "v"}\r\n\r\n{"name": "k"}|null\r\n')

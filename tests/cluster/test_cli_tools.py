@@ -159,6 +159,7 @@ def test_nonexistent_partition_is_an_error(
     assert "has 2 partitions" in err
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("how", ["signal", "closed pipe"])
 def test_consume_exits_quietly_on_ctrl_c_or_a_closed_pipe(how: str, cluster: Cluster) -> None:
     topic = f"tools.endless.{how.partition(' ')[0]}"

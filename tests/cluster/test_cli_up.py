@@ -56,6 +56,7 @@ def test_ctrl_c_shuts_the_cluster_down_cleanly() -> None:
             socket.create_connection(address)
 
 
+@pytest.mark.long
 def test_topics_exist_before_up_prints_its_addresses() -> None:
     with up("--port", "0", "--topic", "orders:6:2", "--topic", "plain") as process:
         servers = lines_of(process)[0].partition("=")[2]
@@ -127,6 +128,7 @@ def test_http_port_in_use_is_refused_where_it_was_asked_for() -> None:
     assert complaints == f"minikafka up: {said}; --http-port 0 picks a free port\n"
 
 
+@pytest.mark.long
 def test_default_http_port_falls_back_to_a_free_one() -> None:
     with up("--port", "0", "--brokers", "1") as one, up("--port", "0", "--brokers", "1") as two:
         urls = [lines_of(process)[1] for process in (one, two)]
@@ -157,6 +159,7 @@ def test_wildcard_address_is_never_advertised(
     assert port > 0
 
 
+@pytest.mark.long
 def test_up_imports_an_apache_kafka_log_directory(tmp_path: Path) -> None:
     unpack_kafka_data(tmp_path)
     with up(
@@ -206,6 +209,7 @@ def test_lack_of_memory_is_one_line_and_exit_code_1() -> None:
         assert complaints.count("\n") == 1
 
 
+@pytest.mark.long
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no /dev/full")
 @pytest.mark.parametrize("arguments", [["--version"], ["matrix", "--help"]], ids=" ".join)
 def test_full_disk_under_the_output_is_one_line_and_exit_code_1(arguments: list[str]) -> None:

@@ -58,6 +58,7 @@ async def test_record_written_after_a_clock_advance_gets_its_full_retention() ->
         assert cluster.records("orders") == []
 
 
+@pytest.mark.long
 async def test_paused_follower_does_not_hold_up_an_advance() -> None:
     """The clock waits for it no longer than its patience."""
     async with AsyncCluster(3) as cluster:

@@ -42,6 +42,7 @@ def test_kafkas_defaults_have_kafkas_bounds() -> None:
         Cluster(defaults="real")
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore::minikafka.ConfigWarning")
 def test_each_of_kafkas_default_values_is_accepted() -> None:
     """Alone and together: no shorter default contradicts one of them."""
@@ -62,6 +63,7 @@ def test_raised_minimum_interval_restores_kafkas_default_interval(
         )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["node.id", "broker.id"])
 def test_broker_with_id_0_can_lead_crash_and_rejoin(name: str) -> None:
     with Cluster(3, {name: 0}, racks=["a", "b", "c"]) as kafka:
@@ -103,6 +105,7 @@ def test_invalid_id_is_refused(given: dict[str, str | int], message: str) -> Non
         Cluster(1, given)
 
 
+@pytest.mark.long
 def test_simulated_broker_0_keeps_the_invariants() -> None:
     """Random faults hit a cluster with the ids 0, 1 and 2."""
 

@@ -114,6 +114,7 @@ async def closed_when_idle(cluster):
     streams[1].close()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("body", "config"),
     [(silent_connections, {}), (closed_when_idle, {"connections.max.idle.ms": 1000})],

@@ -14,6 +14,7 @@ from tests.support.portable_suite import PORTABLE
 OPTIONS = ("-p", "no:anyio", "--asyncio-mode=auto", "-rs")
 
 
+@pytest.mark.long
 def test_same_tests_pass_on_an_embedded_and_an_existing_cluster(
     pytester: pytest.Pytester,
 ) -> None:
@@ -57,6 +58,7 @@ def test_unmet(kafka, n):
 """
 
 
+@pytest.mark.long
 def test_existing_cluster_disables_xdist_and_skips_unsatisfiable_markers(
     pytester: pytest.Pytester,
 ) -> None:
@@ -84,6 +86,7 @@ def test_last(): ...
 """
 
 
+@pytest.mark.long
 def test_no_cleanup_follows_a_test_without_the_fixture(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -115,6 +118,7 @@ def pytest_runtest_protocol(item, nextitem):
 """
 
 
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork")
 def test_forked_test_without_the_fixture_passes(pytester: pytest.Pytester) -> None:
     """The cluster of the session stays in the parent, as it does with pytest-forked."""
@@ -172,6 +176,7 @@ def test_nested_pytest_run_keeps_imported_modules(pytester: pytest.Pytester) -> 
     assert ("sched" in sys.modules, "test_it" in sys.modules) == (True, False)
 
 
+@pytest.mark.long
 def test_invalid_kafka_command_config_is_a_usage_error(pytester: pytest.Pytester) -> None:
     pytester.path.joinpath("client.properties").write_text("security.protocol=TLS")
     for file, message in {
@@ -190,6 +195,7 @@ def test_invalid_kafka_command_config_is_a_usage_error(pytester: pytest.Pytester
 OLDEST_LAYOUTS = ("2.8", "3.0")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "release",
     [

@@ -126,6 +126,7 @@ async def test_flushed_records_survive_a_power_loss_of_all_brokers(
         assert cluster.records("orders", 0) == []
 
 
+@pytest.mark.long
 async def test_logs_are_flushed_after_flush_ms() -> None:
     """With Kafka's defaults, brokers check the time of the last flush once, 30 s after their start."""
     async with cluster_of("memory") as cluster:
@@ -147,6 +148,7 @@ async def test_logs_are_flushed_after_flush_ms() -> None:
         assert cluster.records("orders", 0) == []
 
 
+@pytest.mark.long
 async def test_kill_resets_connections_but_power_loss_leaves_them_hanging() -> None:
     async with cluster_of("tcp") as cluster:
         killed, first = await connected(cluster, 3)
@@ -239,6 +241,7 @@ async def test_fault_with_an_invalid_broker_state_or_mode_is_refused() -> None:
         cluster.pause(2)
 
 
+@pytest.mark.long
 def test_synchronous_cluster_has_the_same_faults() -> None:
     """By the cluster and by the broker: stopped, crashed, without power, paused, isolated."""
     with minikafka.Cluster(config=CONFIG, transport="tcp", seed=LED_BY_2) as cluster:

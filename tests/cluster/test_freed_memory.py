@@ -10,6 +10,7 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.sim.scenario import run
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("restores", [False, True])
 def test_removed_records_are_freed_without_the_garbage_collector(restores):
     """Of 40 MB in deleted topics or restored states, less than a quarter stays."""

@@ -168,6 +168,7 @@ async def test_producer_id_epoch_and_sequence_are_stored_in_the_batch() -> None:
         assert int.from_bytes(header[53:57], "big") == 0
 
 
+@pytest.mark.long
 async def test_acks_all_below_min_isr_is_503_not_enough_replicas() -> None:
     async with serving(3, FAST) as api:
         await api.cluster.create_topic("orders", config={"min.insync.replicas": 3})
@@ -248,6 +249,7 @@ async def test_starting_a_running_broker_is_409_and_an_unknown_broker_is_404() -
         assert sorted(each.status for each in both) == [200, 409]
 
 
+@pytest.mark.long
 async def test_topic_without_a_majority_of_voters_names_those_that_are_down() -> None:
     """The message says which brokers to start."""
     async with serving(3, {**FAST, "request.timeout.ms": 500}) as api:
@@ -278,6 +280,7 @@ async def test_cluster_without_a_running_broker_is_still_shown() -> None:
         assert "minikafka_metadata_offset -1" in (await api.get("/metrics")).value
 
 
+@pytest.mark.long
 async def test_links_are_cut_and_healed() -> None:
     """A broker that is cut off leaves the ISR, and comes back after the heal."""
     config = {**FAST, "replica.lag.time.max.ms": 1_000}
@@ -297,6 +300,7 @@ async def test_links_are_cut_and_healed() -> None:
         assert fine.value == {}
 
 
+@pytest.mark.long
 async def test_request_to_a_paused_leader_times_out_with_504() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders")

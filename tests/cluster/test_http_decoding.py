@@ -84,6 +84,7 @@ def test_protobuf_is_decoded_with_its_imports_and_its_path(served):
     assert found == ['{"source_context":{"file_name":"a"}}', '{"start":7}']
 
 
+@pytest.mark.long
 def test_data_that_does_not_match_its_schema_gets_a_decoding_error(served):
 
     def framed(subject, schema, data):

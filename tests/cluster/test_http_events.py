@@ -6,6 +6,8 @@ import json
 from collections.abc import AsyncIterator
 from typing import Any
 
+import pytest
+
 from minikafka.broker.net.http.guard import Limits
 from minikafka.http import feed
 from minikafka.http.changes import Event
@@ -39,6 +41,7 @@ async def wait_for(
     raise AssertionError("the stream has ended")
 
 
+@pytest.mark.long
 async def test_leader_election_is_streamed_as_events() -> None:
     async with serving(3, FAST) as api, api.session.get("/v1/events") as response:
         assert response.headers["Content-Type"] == "text/event-stream; charset=utf-8"

@@ -104,6 +104,7 @@ async def test_body_that_is_too_large_is_refused_early() -> None:
         assert (await api.ask("POST", RECORDS, data=fine, headers=packed)).status == 200
 
 
+@pytest.mark.long
 async def test_incomplete_body_times_out_with_408() -> None:
     async with serving(limits=Limits(request_seconds=0.2)) as api:
         head = (
@@ -184,6 +185,7 @@ async def test_unusual_request_lines_get_the_right_status(line: str, status: int
     assert answer.partition(b" ")[2].startswith(str(status).encode()), answer
 
 
+@pytest.mark.long
 @needs_proc
 async def test_closed_server_leaks_no_sockets_or_tasks() -> None:
     async with AsyncCluster(1) as cluster:
@@ -227,6 +229,7 @@ async def test_connection_accepted_during_shutdown_is_closed(turns: int) -> None
                 assert await asyncio.wait_for(loop.sock_recv(client, 1), 50) == b""
 
 
+@pytest.mark.long
 async def test_server_closes_beside_a_client_that_does_not_read() -> None:
     """Its response stays in the buffers, and must not hold up the end."""
     async with serving() as api:
@@ -314,6 +317,7 @@ async def test_deeply_nested_body_is_400() -> None:
         assert "the body.name must be" in answer.value["error"]["message"]
 
 
+@pytest.mark.long
 async def test_expect_100_continue_is_honored_unless_the_body_is_too_large() -> None:
     async with serving(limits=Limits(body_bytes=100)) as api:
         reader, writer = await asyncio.open_connection("127.0.0.1", api.server.port)

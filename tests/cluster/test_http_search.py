@@ -54,6 +54,7 @@ async def write(api: Api, draws: Random, count: int) -> list[tuple[int, int, int
     return written
 
 
+@pytest.mark.long
 async def test_each_search_finds_each_of_its_records_once_and_in_order(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -113,6 +114,7 @@ async def test_text_is_found_as_the_console_shows_it(text: str, offsets: list[in
         assert [each["offset"] for each in found] == offsets
 
 
+@pytest.mark.long
 async def test_search_that_exceeds_its_time_slice_can_be_continued(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

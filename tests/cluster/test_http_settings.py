@@ -72,6 +72,7 @@ async def test_consumer_continues_at_the_new_offset_and_prevents_a_reset() -> No
         assert (await reset(api, "earliest")).status == 200
 
 
+@pytest.mark.long
 async def test_lag_is_sampled_without_an_event_listener() -> None:
     async with serving() as api:
         await write(api)
@@ -148,6 +149,7 @@ async def test_acls_are_listed() -> None:
         assert (await reset(api, "latest")).status == 200
 
 
+@pytest.mark.long
 async def test_each_fault_of_a_broker_has_a_button_that_works_in_its_states() -> None:
     """The buttons have the names of `minikafka.faults`."""
     async with serving(4) as api:

@@ -75,6 +75,7 @@ async def test_imported_records_and_offsets_do_not_expire(data: Path) -> None:
         assert cluster.group("billing").committed["orders", 0] == 10
 
 
+@pytest.mark.long
 async def test_clients_continue_after_the_imported_records(data: Path) -> None:
     """New records follow, with producer ids of their own, and they survive failovers."""
     async with AsyncCluster(import_from=data / RUNNING) as cluster:

@@ -32,6 +32,7 @@ def values(data, count=3):
         return [record.value for record in cluster.wait_for_records("orders", 1, PATIENCE_S)]
 
 
+@pytest.mark.long
 def test_clean_restart_needs_no_election_or_fsync_per_partition(tmp_path, monkeypatch):
     flushes = []
     monkeypatch.setattr(os, "fsync", flushes.append)
@@ -54,6 +55,7 @@ def test_clean_restart_needs_no_election_or_fsync_per_partition(tmp_path, monkey
     assert len(flushes) < 150
 
 
+@pytest.mark.long
 def test_records_survive_emptying_each_brokers_folder_in_turn(tmp_path):
     filled(tmp_path)
     for emptied in ("1", "2", "3", "12"):
@@ -77,6 +79,7 @@ def test_voter_that_was_down_and_old_backup_do_not_outvote_the_best_copy(tmp_pat
     assert values(data) == [b"a"]
 
 
+@pytest.mark.long
 def test_injected_faults_skip_the_replica_comparison_and_lose_records(tmp_path):
     """The last in-sync replica leads with its new disk, also in a cluster that began from files."""
     filled(tmp_path, voters=1)
@@ -143,6 +146,7 @@ def test_unusable_link_is_refused_until_it_is_removed(tmp_path, target):
     assert values(tmp_path) == [b"a"]
 
 
+@pytest.mark.long
 def test_later_start_warns_about_options_that_stored_data_overrides(tmp_path, caplog):
     """The note about a config ends when the stored value is changed as it says."""
     filled(tmp_path)
@@ -217,6 +221,7 @@ def test_tilde_is_the_home_directory(tmp_path, monkeypatch):
         assert len(cluster.records("orders")) == 1
 
 
+@pytest.mark.long
 @posix
 @pytest.mark.parametrize("deleted", ["broker-2", "broker-2/orders-0"])
 def test_broker_halts_when_its_files_are_deleted(tmp_path, caplog, deleted):
@@ -232,6 +237,7 @@ def test_broker_halts_when_its_files_are_deleted(tmp_path, caplog, deleted):
         until(lambda: log.exists() and log.stat().st_size > 0, "the record is not copied")
 
 
+@pytest.mark.long
 @posix
 def test_up_fails_when_its_folder_is_deleted(tmp_path, capfd):
     """It does not create the folder again."""
@@ -270,6 +276,7 @@ for day in (1, 2):
     assert (done.stdout, done.stderr) == ("100\n200\n", "")
 
 
+@pytest.mark.long
 def test_pytest_marker_reuses_a_data_folder(pytester):
     """It refuses a stored topic with other settings, and a folder for the session's cluster."""
     pytester.makepyfile("""

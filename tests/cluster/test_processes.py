@@ -156,7 +156,7 @@ def in_sync(admin: AdminClient) -> list[set[int]]:
 
 
 @pytest.mark.client
-@pytest.mark.slow
+@pytest.mark.long
 def test_killed_controller_loses_nothing_and_comes_back(
     brokers: dict[int, BrokerProcess],
 ) -> None:
@@ -199,7 +199,7 @@ def create_topic(address: str, partitions: int) -> None:
     admin.create_topics([NewTopic("orders", partitions, 3)])["orders"].result()
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.skipif(not hasattr(psutil, "RLIMIT_FSIZE"), reason="limits the size of files")
 def test_full_disk_halts_a_follower_with_a_one_line_error(
     brokers: dict[int, BrokerProcess],

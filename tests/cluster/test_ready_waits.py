@@ -44,6 +44,7 @@ async def commit(cluster: AsyncCluster, group: str, offsets: Mapping[int, int]) 
         await cluster.next_change(1.0)
 
 
+@pytest.mark.long
 def test_wait_continues_while_the_leader_is_down() -> None:
     """`records` and `leader` fail during an election, and the wait sees it through."""
     with Cluster(brokers=3, config=QUICK) as cluster:

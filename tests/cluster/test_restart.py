@@ -86,6 +86,7 @@ async def test_crashed_broker_rejoins_the_isr(transport: Transport, leads: int) 
         assert values == [b"before", b"meanwhile", b"after"]
 
 
+@pytest.mark.long
 @both
 @pytest.mark.parametrize("leads", [1, 3])
 async def test_metadata_cannot_change_while_the_only_voter_is_down(
@@ -111,6 +112,7 @@ async def test_metadata_cannot_change_while_the_only_voter_is_down(
         assert offset(cluster, 2) > stood
 
 
+@pytest.mark.long
 @both
 async def test_another_voter_takes_over_from_a_crashed_controller(
     transport: Transport,

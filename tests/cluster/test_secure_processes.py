@@ -96,6 +96,7 @@ def combined(protocols: str, port: int) -> dict[str, Any]:
     }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "arguments",
     [("up", "--port", "0", "--http-port", "off"), ("broker", "--listen", "127.0.0.1:0")],
@@ -113,6 +114,7 @@ def test_overriding_the_listen_address_keeps_sasl(
     assert ("has no TLS and SASL" in stop(process)) == (arguments[0] == "broker")
 
 
+@pytest.mark.long
 def test_authorizer_refuses_a_plaintext_controller_listener(start: Start) -> None:
     """Kafka's brokers cannot register there, so no client can use that port either."""
     config = combined("CLIENTS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", *free_ports(1))
@@ -173,6 +175,7 @@ def test_brokers_replicate_over_a_secured_listener(
     assert list((tmp_path / "tmp").iterdir()) == []
 
 
+@pytest.mark.long
 def test_data_directory_keeps_the_certificate_authority(start: Start, tmp_path: Path) -> None:
     config = combined("CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL", *free_ports(1))
     authorities = []
@@ -184,6 +187,7 @@ def test_data_directory_keeps_the_certificate_authority(start: Start, tmp_path: 
     assert authorities[0] == authorities[1]
 
 
+@pytest.mark.long
 def test_unsupported_controller_sasl_mechanism_fails_the_start(start: Start) -> None:
     config = combined("CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL", *free_ports(1))
     process = start(config | {"sasl.mechanism.controller.protocol": "GSSAPI"}, "broker")

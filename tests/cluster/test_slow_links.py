@@ -7,6 +7,7 @@ import pytest
 from minikafka import AsyncCluster
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("distant", [1, 2], ids=["controller", "other"])
 async def test_broker_behind_a_slow_link_stays_unfenced_and_rejoins(distant: int) -> None:
     """The slow links cause no metadata record at all, so no election and no fencing."""

@@ -23,6 +23,7 @@ def epochs(overview: Overview) -> list[tuple[int | None, int]]:
     ]
 
 
+@pytest.mark.long
 def test_no_broker_loses_its_leadership_while_a_c_call_holds_the_gil() -> None:
     """Three seconds are five times the session of a broker."""
     with Cluster(brokers=3) as cluster:
@@ -57,6 +58,7 @@ def test_a_wait_times_out_while_its_condition_blocks_and_no_broker_runs() -> Non
         assert len(looks) < 10
 
 
+@pytest.mark.long
 async def test_no_broker_loses_its_leadership_if_the_application_blocks_the_loop() -> None:
     """The cluster runs in the loop of the application, which sleeps in it."""
     async with AsyncCluster(brokers=3) as cluster:

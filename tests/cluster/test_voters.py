@@ -43,6 +43,7 @@ def offset(cluster: AsyncCluster, broker: int) -> int:
     return cluster._nodes[broker].broker.image.offset
 
 
+@pytest.mark.long
 @both
 async def test_lagging_broker_catches_up_from_a_metadata_snapshot(transport: Transport) -> None:
     async with AsyncCluster(3, SMALL, seed=1, transport=transport) as cluster:
@@ -116,6 +117,7 @@ async def test_removing_the_last_voter_or_a_non_voter_is_refused() -> None:
             await cluster.add_voter(7)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("voters", "crashed", "paused", "message"),
     [
@@ -148,6 +150,7 @@ async def test_change_without_a_majority_names_the_voters_that_are_down(
             assert raised.value.message == f"the metadata quorum has no majority {message}"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("fault", ["cut", "cut one way", "pause"])
 @pytest.mark.parametrize("broker", [1, 2, 3])
 async def test_admin_operations_succeed_while_any_one_broker_is_unreachable(

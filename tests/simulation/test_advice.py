@@ -36,6 +36,7 @@ FOLLOWED = {
 """The number of messages with such advice in each module."""
 
 
+@pytest.mark.long
 def test_every_error_message_that_advises_a_file_operation_has_a_test():
     """A new message makes this test fail, until a test follows it and `FOLLOWED` counts it."""
     advice = re.compile(
@@ -191,6 +192,7 @@ def test_deleting_an_unrepairable_range_loses_only_the_damaged_record(caplog):
     assert outcome(scenario, check_invariants=False) == VALUES[1:]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("way", ["start", "empty", "unclean"])
 def test_replica_restored_from_an_old_backup_waits_for_its_peer_or_an_unclean_election(
     caplog, way

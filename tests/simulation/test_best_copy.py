@@ -239,12 +239,14 @@ def test_file_mishap_on_one_broker_loses_no_data_in_any_start_order(
     check(tmp_path, mishap, victim, ending, min_isr, orders)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_file_mistake_on_the_last_broker_to_start_loses_no_data(tmp_path, mistake):
     """After a kill, the controller elects the broker that registers last."""
     check(tmp_path, mistake, 3, "kill", 1, [BROKERS])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("order", [(1, 3, 2), (3, 2, 1)])
 @pytest.mark.parametrize(
     "options", [{}, {"version": "3.9"}, {"config": {"unclean.leader.election.enable": True}}]

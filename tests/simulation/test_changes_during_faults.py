@@ -8,6 +8,7 @@ from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("fault", ["cut", "pause"])
 @pytest.mark.parametrize("broker", [1, 2, 3])
 def test_topic_is_created_while_any_one_broker_is_unreachable(broker: int, fault: str) -> None:

@@ -77,7 +77,7 @@ def test_check_reports_no_loss_for_correct_applications() -> None:
         assert found[f"{CORRECT}:{name}"] <= permitted, name
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     """The applications differ only in the topic that they create."""
     causes = {
@@ -147,7 +147,7 @@ async def app(scope, receive, send):
 """
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["main", "app"])
 def test_check_finds_a_loss_in_an_unmodified_service(
     name: str,

@@ -78,6 +78,7 @@ def test_damaged_last_isr_member_is_repaired_from_its_followers(
     assert outcome(scenario, memory) == [*VALUES, b"later"]
 
 
+@pytest.mark.long
 @SMALL_AND_LARGE
 def test_damage_to_one_log_costs_no_record_of_another(memory: int | None) -> None:
     """The damaged broker stays in the ELR, and leads after the last in-sync replica lost power."""
@@ -135,6 +136,7 @@ def test_compacted_log_is_repaired(position: int, memory: int | None) -> None:
     assert outcome(scenario, memory) == VALUES[9::10]
 
 
+@pytest.mark.long
 @SMALL_AND_LARGE
 def test_hole_without_a_copy_is_reported_once_by_leader_and_follower(
     memory: int | None, said: pytest.LogCaptureFixture
@@ -208,6 +210,7 @@ def test_follower_with_a_hole_and_missing_records_rejoins_the_isr() -> None:
     assert outcome(scenario, None) == VALUES
 
 
+@pytest.mark.long
 def test_follower_reports_the_committed_records_that_it_removes(
     said: pytest.LogCaptureFixture,
 ) -> None:

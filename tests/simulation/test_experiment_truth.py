@@ -81,6 +81,7 @@ brokers = [2, 3]
 config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("text", "kinds"),
     [
@@ -145,6 +146,7 @@ faults = [
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("state", PAUSES)
 def test_pause_is_explained_by_the_state_of_the_cluster(state):
     truth = Truth(experiment_of(PAUSES[state]))
@@ -154,6 +156,7 @@ def test_pause_is_explained_by_the_state_of_the_cluster(state):
     assert ("built up a backlog" in truth.row.sentence) == ("backlog" in state)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("state", "wrong"),
     [
@@ -168,6 +171,7 @@ def test_cross_check_detects_a_wrong_cause_of_a_pause(monkeypatch, state, wrong)
     assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())
 
 
+@pytest.mark.long
 def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypatch):
     """This planted bug reports records above the high watermark as lost."""
 
@@ -178,6 +182,7 @@ def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypa
     assert any("lost is" in line for line in Truth(experiment_of(CUT)).differences())
 
 
+@pytest.mark.long
 def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
     """This planted bug blames an unclean election for every change of the leader."""
     election = causes.LeaderChange
@@ -188,6 +193,7 @@ def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
     assert difference.endswith("was lost by {'failover'}, but the row names {'unclean'}")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "pause")])
 def test_cross_check_detects_a_wrong_cause_of_skipped_or_repeated_records(
     monkeypatch, text, wrong

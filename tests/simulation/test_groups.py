@@ -255,7 +255,7 @@ async def test_rebalance_completes_after_the_coordinator_crashes_during_it(
     await s.until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=120)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @sim.test(seeds=1, brokers=3, topics={"orders": PARTITIONS}, config=CONFIG)
 async def test_committed_offsets_survive_a_coordinator_crash_during_a_commit(
     s: sim.Simulation,
@@ -274,7 +274,7 @@ async def test_committed_offsets_survive_a_coordinator_crash_during_a_commit(
     await s.until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=240)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_consumer_group_simulation_is_deterministic(monkeypatch: pytest.MonkeyPatch) -> None:
     simulation = (
         test_group_consumes_every_record_despite_coordinator_and_member_crashes.simulation

@@ -52,6 +52,7 @@ def visible(s: Simulation) -> list[bytes]:
     return found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("version", [0, V2])
 def test_delayed_end_txn_commits_the_next_transaction_unless_version_2_fences_it(
     version: int,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
 
@@ -12,6 +14,7 @@ def trials(seeds: range) -> list[str]:
     return [report.verdict for report in run_seeds(job, seeds)]
 
 
+@pytest.mark.long
 def test_delayed_metadata_and_markers_violate_no_invariant() -> None:
     """The model follows the commits of metadata, which no broker has applied yet."""
     assert trials(range(2)) == ["ok", "ok"]

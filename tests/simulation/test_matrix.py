@@ -17,6 +17,7 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
     return "".join(sorted(json.loads(report.text)["examples"]))
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("settings", "fault", "expected"),
     [
@@ -37,6 +38,7 @@ def test_matrix_outcome_of_a_fault_depends_on_the_settings(
     assert letters(settings, fault) == expected
 
 
+@pytest.mark.long
 def test_story_follows_the_record_with_the_worst_outcome() -> None:
     """It has the record's acknowledgement and its fate, among the other steps in order of time."""
     outcome = json.loads(

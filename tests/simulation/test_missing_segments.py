@@ -99,6 +99,7 @@ def test_sole_replica_keeps_its_remaining_segments() -> None:
     assert outcome(scenario) == VALUES[1:]
 
 
+@pytest.mark.long
 def test_follower_copies_uncommitted_records_after_a_lost_file() -> None:
     """The committed log has no hash for the offset at which the leader's log now starts."""
 

@@ -56,7 +56,7 @@ async def test_producer_runs_at_its_quota(s: sim.Simulation) -> None:
     await sending
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @sim.test(seeds=1, topics={"orders": 1})
 async def test_consumer_runs_at_its_quota(s: sim.Simulation) -> None:
     """It gets every record once, although some fetches return nothing."""
@@ -82,7 +82,7 @@ async def test_consumer_runs_at_its_quota(s: sim.Simulation) -> None:
     assert seen == [b"%06d" % number for number in range(350)]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @sim.test(seeds=3, topics={"orders": 1})
 async def test_throttled_producer_loses_and_repeats_nothing(s: sim.Simulation) -> None:
     """Brokers fail while they hold back requests."""

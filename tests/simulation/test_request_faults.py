@@ -45,7 +45,7 @@ async def by_chance(s: sim.Simulation) -> list[Any]:
     return [bool(each.faults) for each in s.cluster.requests.filter(api="Produce")]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_seed_decides_which_requests_fail() -> None:
     """The same seed fails the same requests, and another seed fails others."""
     first, again, other = (

@@ -132,7 +132,7 @@ async def read_letters(s: sim.Simulation, wanted: set[int], found: dict[int, int
     await consumer.stop()
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @sim.test(
     seeds=2,
     brokers=3,

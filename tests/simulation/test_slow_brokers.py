@@ -7,6 +7,8 @@ import pytest
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize("interval_ms", [100, 2_000])
 @pytest.mark.parametrize(("latency", "fenced"), [(0.2, False), (1.2, True)])

@@ -75,6 +75,7 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
     ]
 
 
+@pytest.mark.long
 def test_pytest_does_not_rewrite_the_package(project: pytest.Pytester) -> None:
     """The modules that the fixture imports are compiled as they are, which is much quicker."""
     project.makepyfile(
@@ -195,7 +196,7 @@ def test_failed_simulation_prints_one_message_with_the_replay_command(
     assert failures.count(again) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("options", "passes"),
     [
@@ -213,6 +214,7 @@ def test_options_choose_the_seeds(
     result.assert_outcomes(passed=int(passes), failed=int(not passes))
 
 
+@pytest.mark.long
 def test_in_process_simulation_shows_the_traceback_and_output_of_the_scenario(
     project: pytest.Pytester,
 ) -> None:
@@ -521,6 +523,7 @@ def test_project_can_override_the_plugin_fixtures(project: pytest.Pytester) -> N
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
+@pytest.mark.long
 def test_plugin_uses_no_api_that_old_pytest_and_pluggy_lack() -> None:
     """pluggy 1.0 has no `wrapper=True`, and pytest 6.2 has no stash: each run would end."""
     tree = ast.parse(inspect.getsource(pytest_plugin))
@@ -562,6 +565,7 @@ def test_exported_address_may_be_that_of_an_existing_cluster(project: pytest.Pyt
         project.runpytest_inprocess(*options).assert_outcomes(passed=1)
 
 
+@pytest.mark.long
 def test_session_cluster_is_reset_when_requested_through_getfixturevalue(
     project: pytest.Pytester,
 ) -> None:

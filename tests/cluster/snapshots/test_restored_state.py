@@ -156,6 +156,7 @@ async def everything(cluster: AsyncCluster) -> dict[str, Any]:
     }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(3))
 async def test_restore_undoes_random_operations(seed: int) -> None:
     async with AsyncCluster(brokers=3, config=CONFIG, seed=seed) as cluster:

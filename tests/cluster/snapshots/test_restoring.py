@@ -136,6 +136,7 @@ async def test_broker_that_is_starting_at_the_snapshot_joins_the_isr_later() -> 
         assert values(cluster, "orders") == [b"a"]
 
 
+@pytest.mark.long
 def test_simulated_cluster_has_no_snapshots() -> None:
     """A simulation repeats a scenario from its seed instead."""
 

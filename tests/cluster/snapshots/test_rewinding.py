@@ -68,6 +68,7 @@ def content(cluster):
     return logs, {group.name: group.committed for group in cluster.groups()}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("seed", "transport"), [(0, "memory"), (1, "memory"), (2, "tcp")])
 def test_any_sequence_of_changes_and_restores_returns_to_the_snapshot(seed, transport):
     chance = random.Random(seed)

@@ -23,7 +23,7 @@ async def worker_that_remembers_first(s: sim.Simulation) -> None:
     await every_order_has_an_invoice(s, remember_first=True)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_simulator_finds_and_replays_the_bug_of_saving_progress_too_early() -> None:
     with pytest.raises(SimTestFailed) as caught:
         worker_that_remembers_first()

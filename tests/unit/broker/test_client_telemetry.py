@@ -90,6 +90,7 @@ def test_invalid_telemetry_pushes_get_specific_errors() -> None:
     assert push(state, nobody, 900) is ErrorCode.INVALID_REQUEST
 
 
+@pytest.mark.long
 def test_pushes_are_kept_decompressed_up_to_a_limit() -> None:
     """The oldest push is dropped first."""
     size = client_telemetry.PUSHED_BYTES_MAX // 2

@@ -84,6 +84,7 @@ def changed(value):
     return value + 1 if isinstance(value, int) else value[:-1] + "9"
 
 
+@pytest.mark.long
 @settings(max_examples=400, derandomize=True, deadline=None)
 @given(
     columns=st.lists(st.sampled_from(list(COLUMNS)), min_size=1, unique=True),

@@ -90,6 +90,7 @@ def test_json_option_prints_the_verdict_as_one_object(
     }
 
 
+@pytest.mark.long
 def test_setting_that_prevents_a_finding_is_reported(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -105,6 +106,7 @@ def test_setting_that_prevents_a_finding_is_reported(
     assert "it did not happen in 3 runs" in capsys.readouterr().out
 
 
+@pytest.mark.long
 def test_at_least_once_option_accepts_duplicates(capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["check", "shop:repeater", "--topic", "orders", "--runs", "2"]
     assert main(arguments) == 1

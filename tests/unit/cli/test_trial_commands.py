@@ -205,6 +205,7 @@ def test_missing_client_library_error_has_the_install_command(
     assert f"no_such_client is not installed; {install_advice('sim')}" in printed.err
 
 
+@pytest.mark.long
 def test_worker_that_cannot_start_is_one_line(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -221,7 +222,7 @@ def test_write_option_cannot_be_combined_with_json(capsys: pytest.CaptureFixture
     assert "--shrink prints text: leave out --json" in capsys.readouterr().err
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_violation_is_written_as_a_test(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -89,6 +89,7 @@ def test_history_describes_a_leader_failover() -> None:
     ]
 
 
+@pytest.mark.long
 def test_history_keeps_a_bounded_number_of_steps() -> None:
     """The newest steps stay, and the last state of what has not changed since."""
     script = """(() => {

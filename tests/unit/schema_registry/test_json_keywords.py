@@ -58,7 +58,7 @@ def is_accepted(check, error, *arguments):
 
 
 @pytest.mark.parametrize("draft", DRAFTS)
-@pytest.mark.slow
+@pytest.mark.long
 def test_json_keywords_follow_the_meta_schema(draft):
     """Each keyword that validates has each value, at a place that the seed chooses."""
     validator, chance = DRAFTS[draft], Random(draft)

@@ -27,6 +27,7 @@ print(*(name for name in set(sys.modules) - modules if name.startswith("minikafk
 """
 
 
+@pytest.mark.long
 def test_trial_loads_no_modules_or_schemas_after_prepare() -> None:
     """Otherwise each of hundreds of child processes would load them again."""
     ran = subprocess.run(

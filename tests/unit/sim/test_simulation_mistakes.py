@@ -38,6 +38,7 @@ WRONG: dict[str, str] = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore:coroutine")
 def test_invalid_scenario_calls_raise_helpful_errors() -> None:
     found: dict[str, str] = {}

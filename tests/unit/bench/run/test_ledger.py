@@ -138,7 +138,7 @@ def test_each_planned_record_has_one_state_for_the_producer_and_one_for_the_grou
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_ledger_memory_stays_bounded_in_an_hour_long_run():
     account = ledger(rate=10.0)
     for number in range(36_000):

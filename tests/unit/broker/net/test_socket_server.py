@@ -238,6 +238,7 @@ async def test_repeated_client_protocol_error_is_logged_once(
     assert re.search(f"closed the connection of {HOST}: {reason}", line)
 
 
+@pytest.mark.long
 async def test_stop_does_not_wait_for_a_client_that_does_not_read() -> None:
     """Its responses are dropped."""
     slots: list[Slot] = []
@@ -291,6 +292,7 @@ async def test_stop_works_if_remove_reader_and_setsockopt_fail(
     writer.close()
 
 
+@pytest.mark.long
 async def test_stop_ends_although_a_connection_was_never_set_up(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -76,6 +76,7 @@ async def test_partitioned_follower_leaves_the_isr_and_rejoins_after_healing(
         assert len(cluster.records("orders")) == 3
 
 
+@pytest.mark.long
 @pytest.mark.realtime
 async def test_idle_partition_keeps_its_isr() -> None:
     """Nothing is written for many lag times, and nobody is thrown out (KAFKA-7152)."""
@@ -277,6 +278,7 @@ def test_isr_change_is_sent_once_a_controller_is_available() -> None:
     assert len(controller.asked) == 1
 
 
+@pytest.mark.long
 @pytest.mark.realtime
 async def test_returning_broker_rejoins_many_isrs_with_few_requests(
     monkeypatch: pytest.MonkeyPatch,

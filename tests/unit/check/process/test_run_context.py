@@ -15,6 +15,7 @@ from minikafka.system import command_line
 pytestmark = pytest.mark.realtime
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("line", ["'row'", "'x' * 100_000"])
 async def test_endless_results_are_refused(line: str) -> None:
     """Both the number of lines and their size have a limit."""

@@ -46,6 +46,7 @@ async def test_leader_and_coordinators_can_be_moved_to_any_running_broker():
             await cluster.coordinator()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(2))
 def test_leader_and_coordinators_can_be_moved_over_slow_simulated_links(seed):
 

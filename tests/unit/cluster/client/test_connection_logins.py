@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from minikafka import AsyncCluster
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.core.security.sasl.client_tokens import ClientTokens, plain_tokens
@@ -9,6 +11,7 @@ from minikafka.core.wire.versions import ApiKey
 from tests.support.both_worlds import simulated
 
 
+@pytest.mark.long
 def test_client_logs_in_again_before_its_session_ends() -> None:
     """KIP-368: the client uses the same connection, and waits for most of the session to pass."""
     logins = []

@@ -47,6 +47,7 @@ def test_call_between_two_runs_of_the_loop_is_named() -> None:
     assert "needs the fixture `kafka`" in watch.describe_longest_block()
 
 
+@pytest.mark.long
 def test_callback_of_a_library_is_not_blamed_on_the_test() -> None:
     """The line that runs the loop is not the cause."""
     loop = asyncio.SelectorEventLoop()

@@ -129,7 +129,7 @@ def test_oversized_or_deeply_nested_regex_is_rejected(regex: str) -> None:
         compile_regex(regex)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_long_list_of_topics_is_accepted() -> None:
     """The limits are above the expressions that list each topic."""
     program = compile_regex("|".join(f"orders-region-{number}" for number in range(3_000)))

@@ -82,7 +82,7 @@ def test_decompression_enforces_the_size_limit(codec: Codec) -> None:
         decompress(codec, data, 99_999)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_decompressed_size_is_limited_by_default() -> None:
     """250 KB of gzip must not take 250 MB."""
     data = compress(Codec.GZIP, bytes(BYTES_MAX + 1))

@@ -38,6 +38,7 @@ def test_records_round_trip_with_every_codec(
     assert decode_records(batch) == want
 
 
+@pytest.mark.long
 @given(records=_records, codec=st.sampled_from(Codec), append_ms=st.none() | st.just(7))
 def test_key_scan_agrees_with_decoding(
     records: list[DecodedRecord], codec: Codec, append_ms: int | None

@@ -66,6 +66,7 @@ assert datetime.datetime is Frozen
 """
 
 
+@pytest.mark.long
 @pytest.mark.realtime
 def test_import_of_kio_does_not_disturb_other_threads() -> None:
     """A test may import Hypothesis or freeze the time while a broker loads its first schema."""

@@ -5,10 +5,13 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 import minikafka.broker
 from tools.gen_request_types import STUB, render_stub
 
 
+@pytest.mark.long
 def test_request_types_are_up_to_date() -> None:
     assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
 

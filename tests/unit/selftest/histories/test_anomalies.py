@@ -351,7 +351,7 @@ def test_value_sent_twice_is_refused() -> None:
         find_anomalies(history, STRICT)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_50000_operations_are_checked_in_under_a_second() -> None:
     """Every pass is linear, also where everything is wrong."""
     history = clean(steps=50_000)

@@ -29,6 +29,7 @@ async def produce(simulation: Simulation) -> None:
         await simulation.cluster.client().produce("t", number % 3, [b"%d" % number])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("static", [False, True])
 def test_members_share_all_partitions_and_commit_what_they_read(static: bool) -> None:
     """The group processes every record, even after a member was killed and restarted."""

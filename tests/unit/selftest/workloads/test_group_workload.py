@@ -87,6 +87,7 @@ def test_member_restarts_its_process_if_its_client_fails_to_close(
     assert made[:3] == ["process 1", "process 2", "process 3"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("stop", [nothing, failing(KeyError("connection"))])
 def test_member_recreates_its_client_after_a_lost_connection(
     stop: Callable[[], None], monkeypatch: pytest.MonkeyPatch

@@ -23,7 +23,7 @@ async def produce(simulation: Simulation, count: int) -> None:
         await simulation.cluster.client().produce("t", number % 3, [b"%d" % number])
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_share_members_receive_and_acknowledge_all_records_despite_crashes() -> None:
     kinds: dict[int, None] = {}
 

@@ -14,6 +14,8 @@ from minikafka.sim.rules.invariants import Answer
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
+pytestmark = pytest.mark.long
+
 CONFIG = {
     "offsets.topic.num.partitions": 1,
     "group.streams.num.standby.replicas": 1,

@@ -93,6 +93,7 @@ def test_deadlock_error_names_the_waiting_task() -> None:
     assert "driver task-1 at test_loop.py" in str(outcome.error)
 
 
+@pytest.mark.long
 def test_busy_loop_that_never_advances_the_clock_is_a_livelock() -> None:
     async def main(loop: SimLoop) -> None:
         while True:

@@ -124,6 +124,7 @@ def test_random_generator_imported_during_a_run_is_seeded(
         sys.modules.pop("imported_in_a_run", None)
 
 
+@pytest.mark.long
 def test_clocks_are_patched_in_modules_imported_between_runs() -> None:
     """The number of modules stays the same, so counting them would not find the new one."""
     names = ("first_to_come", "second_to_come")
@@ -149,6 +150,7 @@ def test_patched_clocks_and_randomness_are_restored_after_a_run() -> None:
     assert random.getstate() == state
 
 
+@pytest.mark.long
 @pytest.mark.realtime
 def test_module_imported_during_a_run_gets_real_clocks_afterwards(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -73,7 +73,7 @@ def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
     assert len(set(re.findall(r"https?://[^\s\"'`]+", page))) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.realtime
 def test_trial_command_and_sim_test_write_a_picture_file(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -6,6 +6,8 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
+import pytest
+
 from minikafka import sim
 from minikafka.faults import Crash, NetworkPartition, Restart
 from minikafka.selftest.faults.quorum import changed_voters
@@ -54,12 +56,14 @@ def test_fault_is_recorded_as_a_list_of_timed_steps() -> None:
     assert restart.seconds == round(crash.seconds + 0.5 + 1e-6, 9)
 
 
+@pytest.mark.long
 def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
     for faults in (recorded(changed_voters), recorded(changed_voters, whole=True)):
         (step,) = faults[0].steps
         assert step.fault == FaultFunctionCall(changed_voters.__module__, "changed_voters", 0)
 
 
+@pytest.mark.long
 def test_replaying_recorded_faults_takes_the_same_virtual_time() -> None:
     with record_faults(whole=lambda _: False) as faults:
         original = result(sim.kill, sim.slow_link, sim.disk_error, until=8)

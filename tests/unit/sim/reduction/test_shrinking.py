@@ -53,6 +53,7 @@ def test_failed_test_shrinks_to_the_fault_that_it_needs(tmp_path: Path) -> None:
     written_test(file)()
 
 
+@pytest.mark.long
 def test_shrinking_with_a_run_budget_is_independent_of_the_job_count() -> None:
     scenario: Any = sim_scenarios.keeps_torn_batches
     job = scenario.simulation.job()

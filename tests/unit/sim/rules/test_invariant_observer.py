@@ -8,7 +8,7 @@ from minikafka.sim.simulation import Simulation
 from tests.support.rule_runs import broken, led
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_follower_copy_of_a_compacted_log_is_checked_against_the_leaders_log() -> None:
     """A copy of a compacted log is valid even if the committed records were since abandoned."""
 

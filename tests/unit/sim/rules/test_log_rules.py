@@ -361,6 +361,7 @@ def test_truncating_committed_records_that_survived_a_disk_loss_breaks_r13() -> 
     assert not broken("R13", "truncated", world.event(1, new=1, log_end_offset=2))
 
 
+@pytest.mark.long
 def test_replica_that_left_and_returned_may_be_empty() -> None:
     """A broker deletes a replica that was reassigned while the broker was without power."""
 

@@ -45,6 +45,7 @@ def test_idempotent_producer_with_retries_and_failover_violates_no_invariant() -
     assert broken(scenario) is None
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("sequence", [0, 2])
 def test_a_batch_out_of_sequence_breaks_p1(sequence: int) -> None:
     async def scenario(s: Simulation) -> None:

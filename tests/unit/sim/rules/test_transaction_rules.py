@@ -133,6 +133,7 @@ def test_coordinator_abort_without_an_epoch_bump_breaks_t11() -> None:
     assert wrong(at(S.ONGOING), at(S.PREPARE_ABORT, 4), asked=False) == []
 
 
+@pytest.mark.long
 def test_normally_committed_transaction_violates_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))

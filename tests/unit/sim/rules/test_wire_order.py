@@ -101,7 +101,7 @@ CUTS = st.lists(st.integers(1, 400), min_size=1, max_size=8).map(tuple)
     kinds=st.lists(st.sampled_from((-1, 0, 1, None)), max_size=8),
     data=st.data(),
 )
-@pytest.mark.slow
+@pytest.mark.long
 def test_ordered_responses_pass_however_the_bytes_are_split(
     version: int, cuts: tuple[int, ...], kinds: list[int | None], data: st.DataObject
 ) -> None:

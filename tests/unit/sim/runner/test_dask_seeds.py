@@ -48,6 +48,7 @@ def test_dask_reports_equal_local_reports(scheduler: str) -> None:
     assert [seed for seed, _, verdict in here if verdict != "ok"] == [3, 5]
 
 
+@pytest.mark.long
 def test_trials_command_runs_on_dask(
     scheduler: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -75,6 +76,7 @@ def test_check_report_is_the_same_on_dask_and_locally(
     assert capsys.readouterr().out == here
 
 
+@pytest.mark.long
 def test_invalid_job_is_rejected_on_dask(scheduler: str) -> None:
     wrong = Job(QUICK.target, {**QUICK.options, "profile": "none"}, check=QUICK.check)
     with pytest.raises(JobRefused):

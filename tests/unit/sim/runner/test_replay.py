@@ -33,6 +33,7 @@ def test_deterministic_failure_replays_identically() -> None:
     assert again.report.text == "timeline of 3 events"
 
 
+@pytest.mark.long
 def test_nondeterministic_replay_shows_the_first_differing_event() -> None:
     again = replayed("leaking")
     assert not again.identical

@@ -111,6 +111,7 @@ def test_stopping_early_leaves_no_process(fifo: str) -> None:
         os.waitpid(session, os.WNOHANG)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("signal_", [signal.SIGINT, signal.SIGKILL])
 def test_death_of_the_caller_ends_every_run(fifo: str, signal_: signal.Signals) -> None:
     with (

@@ -92,6 +92,7 @@ def test_job_that_cannot_run_is_refused(tmp_path: Path) -> None:
         next(run_seeds(Job("deadly:f", file=str(tmp_path / "deadly.py")), [1]))
 
 
+@pytest.mark.long
 def test_seed_process_exits_with_the_runner(tmp_path: Path) -> None:
     """The pipe of both processes ends only if the seed's process has ended, too."""
     (tmp_path / "hangs.py").write_text(HANGS)

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka.sim.runner.template import WorkerProcess
 
-pytestmark = pytest.mark.realtime
+pytestmark = [pytest.mark.long, pytest.mark.realtime]
 
 FORKS = """
 import os

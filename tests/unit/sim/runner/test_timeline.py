@@ -278,6 +278,7 @@ def test_timeline_never_raises_on_random_bodies_of_any_api(api_key: int) -> None
         assert len(lines) in (1, 2)
 
 
+@pytest.mark.long
 def test_large_fragmented_frame_is_reassembled_in_linear_time() -> None:
     frame = (20_000_004 - 4).to_bytes(4) + produce(1)[4:] + bytes(20_000_004 - len(produce(1)))
     pieces = [(0, frame[at : at + 1_000]) for at in range(0, len(frame), 1_000)]
@@ -286,7 +287,7 @@ def test_large_fragmented_frame_is_reassembled_in_linear_time() -> None:
     assert (len(lines), seconds < 3) == (1, True), seconds
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("idle", [False, True])
 def test_timeline_of_30000_events_takes_under_a_second(idle: bool) -> None:
     """Only the last lines are decoded, also where nothing happens at the end."""

@@ -120,17 +120,20 @@ def test_timed_out_run_reports_its_current_line(target: str, line: str) -> None:
     assert line in found.text
 
 
+@pytest.mark.long
 def test_time_limit_counts_processor_time_and_not_waiting() -> None:
     found = reports("slow", range(1), wall_limit_s=2)[0]
     assert found.verdict == "ok"
 
 
+@pytest.mark.long
 def test_run_that_ignores_signals_is_killed() -> None:
     found = reports("deaf", range(1), wall_limit_s=0.2)[0]
     assert found.violations == ["wall-clock"]
     assert "killed" in found.text
 
 
+@pytest.mark.long
 def test_target_stdout_is_redirected_to_stderr(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

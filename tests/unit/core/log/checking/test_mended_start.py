@@ -164,6 +164,7 @@ def test_flipped_bit_costs_one_batch_until_a_copy_replaces_it(
         assert not disk.files(".damaged")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_large", [False, True])
 def test_short_and_missing_files_keep_their_offsets_and_epochs(is_large: bool) -> None:
     """The record of the clean shutdown has them, even if the whole directory is gone."""
@@ -210,6 +211,7 @@ def test_corrupt_index_snapshot_and_epoch_files_are_rebuilt() -> None:
             assert not disk.log.holes
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("change", ["delete all", "flip", "cut", "delete"])
 def test_aborted_transactions_are_restored_at_startup_despite_damaged_indexes(
     change: str,
@@ -283,7 +285,7 @@ def test_corrupt_epoch_is_detected_before_a_segment_that_startup_skips(
     assert state(disk.log) == before
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_corrupt_topic_id_or_log_start_file_deletes_no_records() -> None:
     """A start refuses a file that it cannot trust, and names it."""
     for file in ("partition.metadata", "log-start-offset-checkpoint"):

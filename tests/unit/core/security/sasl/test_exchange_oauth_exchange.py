@@ -217,7 +217,7 @@ CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
 
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.dictionaries(CLAIMS, JSON, max_size=2))
-@pytest.mark.slow
+@pytest.mark.long
 def test_arbitrary_claims_raise_only_token_rejected(changed: dict[str, object]) -> None:
     text = token(GOOD | changed)
     for check in (check_unsecured, partial(check_signed, check_signature=lambda *_: None)):
@@ -225,6 +225,7 @@ def test_arbitrary_claims_raise_only_token_rejected(changed: dict[str, object]) 
             assert NOW_MS <= check(text, TokenRules(), NOW_MS).expires_ms < 2**63
 
 
+@pytest.mark.long
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.integers(0, 150), st.binary(min_size=1, max_size=3))
 def test_corrupted_message_raises_only_authentication_errors(

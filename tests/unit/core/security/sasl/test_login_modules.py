@@ -89,7 +89,7 @@ def test_malformed_jaas_file_is_rejected_with_the_reason(text: str, message: str
 @given(
     st.dictionaries(st.text(max_size=8), st.text(max_size=12) | st.just("${env:X}"), max_size=3)
 )
-@pytest.mark.slow
+@pytest.mark.long
 def test_login_module_options_round_trip(options: dict[str, str]) -> None:
     """The text is one line, and a config provider finds no placeholder in it."""
     text = LoginModule("M", options).text
@@ -98,6 +98,7 @@ def test_login_module_options_round_trip(options: dict[str, str]) -> None:
     assert "${" not in text
 
 
+@pytest.mark.long
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.text("\"'\\/*=;{}$ \na1#", max_size=16))
 def test_arbitrary_jaas_text_parses_or_gives_a_one_line_error(text: str) -> None:

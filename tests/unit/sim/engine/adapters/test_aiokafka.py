@@ -88,7 +88,7 @@ def test_patched_aiokafka_attributes_exist_and_are_restored(owner: Any, name: st
 
 
 @pytest.mark.parametrize("fails", [True, False])
-@pytest.mark.slow
+@pytest.mark.long
 def test_unclosed_clients_do_not_warn_after_the_run(fails: bool) -> None:
     """The result keeps them until another test runs, in which pytest would show the warnings."""
 
