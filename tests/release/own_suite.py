@@ -19,7 +19,7 @@ GATE = (
     "tests/cluster/test_sync_cluster.py",
     "tests/cluster/test_ready_waits.py",
     "tests/cluster/test_wrong_calls.py",
-    "tests/cluster/snapshots/test_restoring.py",
+    "tests/cluster/test_restoring.py",
     "examples/recipes/test_brokers_fail.py",
     "examples/recipes/test_snapshots.py",
     "examples/recipes/test_transactions.py",
