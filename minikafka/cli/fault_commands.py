@@ -26,11 +26,7 @@ _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
 _Power = Annotated[
-    bool,
-    typer.Option(
-        "--power",
-        help="Simulate a power failure: the broker loses the data that it has not flushed.",
-    ),
+    bool, typer.Option("--power", help="Also lose unflushed data; an alias of --mode power.")
 ]
 
 
