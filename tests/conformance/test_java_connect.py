@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import Cluster
+from minikafka.cli import main
 from tests.conformance.connect_worker import ConnectWorker
 from tests.conformance.kafka import ApacheKafka, missing_tools
 from tests.conformance.oracle import FAST_START
@@ -48,6 +49,8 @@ def _copied(folder: Path) -> list[str]:
 def _complaints(bootstrap_servers: str, folder: Path, *, distributed: bool) -> set[str]:
     """Copy lines through a topic; return the warnings and errors of the worker."""
     folder.mkdir()
+    # Otherwise, whichever client asks first warns that the topic does not exist yet.
+    assert main(["topics", "create", "lines", "--bootstrap-server", bootstrap_servers]) == 0
     _give(folder, range(100))
     config = _distributed(1) if distributed else {
         "offset.storage.file.filename": folder / "offsets"
@@ -87,6 +90,8 @@ def test_exactly_once_source_copies_each_line_once_though_brokers_crash(tmp_path
     }
     with Cluster(3, config) as kafka:
         kafka.create_topic("lines", partitions=1, replication_factor=3)
+        # The sink logs an error for each commit while its coordinator is down, so spare that broker.
+        kafka.move_coordinator(to=1, group="connect-writer")
         _give(tmp_path, range(LINES // 3))
         with ConnectWorker(
             kafka.bootstrap_servers, tmp_path, distributed=True, config=_distributed(3)
@@ -94,8 +99,9 @@ def test_exactly_once_source_copies_each_line_once_though_brokers_crash(tmp_path
             worker.create()
             for part, topic in enumerate(("connect-config", "__transaction_state"), 1):
                 until(lambda n=part: len(_copied(tmp_path)) >= n * LINES // 3, "no copies")
-                leader = kafka.leader(topic, 0)
-                assert leader is not None
+                leader = part + 1
+                kafka.wait_in_sync(timeout=60)
+                kafka.move_leader(topic, 0, leader)
                 kafka.broker(leader).crash()
                 kafka.wait_until(
                     lambda gone=leader: kafka.leader("lines", 0) not in (None, gone)

@@ -47,6 +47,8 @@ def test_transactional_producers_lose_no_records_over_slow_broker_links(
             check=False,
         )
         assert outcome.stdout == "ended\n", outcome.stdout + outcome.stderr[-4000:]
+        # A commit returns before its markers are written, and only they make records readable.
+        kafka.wait_for_records("out", 48 * runs, timeout=60)
         found: dict[tuple[int, int], list[int]] = defaultdict(list)
         for partition in range(2):
             for record in kafka.records("out", partition):
