@@ -81,14 +81,14 @@ def test_every_registered_invariant_is_documented() -> None:
 @pytest.mark.parametrize(
     ("row", "test", "complaint"),
     [
-        ("| R1 | holds | always | `test_a.py` |", "test_x_breaks_r1", None),
+        ("| R1 | holds | always | `test_a.py` |", "test_x_is_reported_as_violation_r1", None),
         (
             "| R1 | holds | always | `test_b.py` |",
-            "test_x_breaks_r1",
+            "test_x_is_reported_as_violation_r1",
             "R1: shown by `test_a.py`",
         ),
         ("| R1 | holds | always | `test_a.py` |", "test_x", "R1: shown by nothing"),
-        ("", "test_x_breaks_r1_in_time", "R1: not listed"),
+        ("", "test_x_is_reported_as_violation_r1_in_time", "R1: not listed"),
     ],
 )
 def test_invariant_without_a_violating_test_is_reported(

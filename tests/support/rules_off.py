@@ -41,14 +41,14 @@ BY_TEST = {
 }
 """Rules that are shown by tests of the simulator; nothing registers them."""
 
-_CLAIM = re.compile(r"_breaks?_(.+)$")
+_CLAIM = re.compile(r"_reported_as_violations?_(.+)$")
 _NAME = re.compile(r"(?<![a-z0-9])[cdgklprstw]\d+(?![a-z0-9])")
 
 
 def rules_shown(test: str) -> list[str]:
     """Return the rules in the name of a test, which claims to violate them.
 
-    >>> rules_shown("test_watermark_that_falls_breaks_r7_and_c4_in_time")
+    >>> rules_shown("test_watermark_that_falls_is_reported_as_violations_r7_and_c4_in_time")
     ['R7', 'C4']
     """
     claim = _CLAIM.search(test)

@@ -1,4 +1,4 @@
-"""Check that a "breaks R7" test fails without rule R7, and clean up after crashed clients."""
+"""Check that a test of an invariant fails without it, and clean up after crashed clients."""
 
 from __future__ import annotations
 

@@ -104,7 +104,7 @@ def test_real_clock_call_in_broker_code_fails_the_run() -> None:
     assert "planted.py:1" in str(error)
 
 
-def test_unhandled_broker_exception_breaks_d3() -> None:
+def test_unhandled_broker_exception_is_reported_as_violation_d3() -> None:
     async def scenario(s: Simulation) -> None:
         s.loop.unhandled.append(
             (s.broker(1).host.name, "planted", RuntimeError("nobody looks"))

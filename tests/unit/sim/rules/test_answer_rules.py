@@ -34,7 +34,7 @@ def test_normal_produce_and_fetch_responses_violate_no_invariant() -> None:
     assert broken(scenario) is None
 
 
-def test_acknowledged_record_missing_on_an_isr_member_breaks_r11() -> None:
+def test_acknowledged_record_missing_on_an_isr_member_is_reported_as_violation_r11() -> None:
     async def scenario(s: Simulation) -> None:
         leader = await produced(s)
         follower = next(broker for broker in (1, 2, 3) if broker != leader)
@@ -49,7 +49,7 @@ def test_acknowledged_record_missing_on_an_isr_member_breaks_r11() -> None:
     assert broken(scenario) == "R11"
 
 
-def test_consumer_read_above_the_high_watermark_breaks_r16() -> None:
+def test_consumer_read_above_the_high_watermark_is_reported_as_violation_r16() -> None:
     async def scenario(s: Simulation) -> None:
         leader = await produced(s)
         log = expected(s).chains[leader].log
@@ -61,7 +61,7 @@ def test_consumer_read_above_the_high_watermark_breaks_r16() -> None:
     assert broken(scenario) == "R16"
 
 
-def test_out_of_sync_preferred_read_replica_breaks_r16() -> None:
+def test_out_of_sync_preferred_read_replica_is_reported_as_violation_r16() -> None:
     """The consumer could keep reading from a replica that never catches up."""
 
     async def scenario(s: Simulation) -> None:
@@ -77,7 +77,7 @@ def test_out_of_sync_preferred_read_replica_breaks_r16() -> None:
     assert broken(scenario) == "R16"
 
 
-def test_changed_record_at_a_consumed_offset_breaks_r19() -> None:
+def test_changed_record_at_a_consumed_offset_is_reported_as_violation_r19() -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
         await s.cluster.client().fetch("t", 0, 0)
@@ -87,7 +87,7 @@ def test_changed_record_at_a_consumed_offset_breaks_r19() -> None:
     assert broken(scenario) == "R19"
 
 
-def test_handler_that_raises_a_key_error_breaks_w4() -> None:
+def test_handler_that_raises_a_key_error_is_reported_as_violation_w4() -> None:
     """The client gets UNKNOWN_SERVER_ERROR, and may try again without a complaint."""
 
     async def scenario(s: Simulation) -> None:

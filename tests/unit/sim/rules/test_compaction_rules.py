@@ -31,7 +31,7 @@ def broken(event: CompactedLog) -> list[str]:
     return [name for name, rule in REGISTERED["compacted"] if rule(event) is not None]
 
 
-def test_compaction_removing_the_latest_record_of_a_key_breaks_s4() -> None:
+def test_compaction_removing_the_latest_record_of_a_key_is_reported_as_violation_s4() -> None:
     log = compacted_log()
     put(log, ("a", "1"), ("b", "1"))
     put(log, ("a", "2"))
@@ -46,7 +46,7 @@ def test_compaction_removing_superseded_records_violates_no_invariant() -> None:
     assert newest_values(log) == {b"a": (1, b"2")}
 
 
-def test_tombstone_removed_before_its_delete_horizon_breaks_s4() -> None:
+def test_tombstone_removed_before_its_delete_horizon_is_reported_as_violation_s4() -> None:
     log = compacted_log()
     put(log, ("a", None))
     assert wrong(log) == ["S4"]
@@ -61,7 +61,7 @@ def test_tombstone_removed_before_its_delete_horizon_breaks_s4() -> None:
         assert wrong(log, now_ms) == expected
 
 
-def test_too_early_delete_horizon_breaks_s4() -> None:
+def test_too_early_delete_horizon_is_reported_as_violation_s4() -> None:
     """Consumers must have `delete.retention.ms` to see the tombstone."""
     for now_ms, expected in ((86_400_000, ["S4"]), (0, [])):
         log = compacted_log()
@@ -79,7 +79,7 @@ def test_too_early_delete_horizon_breaks_s4() -> None:
         assert broken(event) == expected
 
 
-def test_compaction_changing_batches_outside_its_segments_breaks_s4() -> None:
+def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))

@@ -118,14 +118,14 @@ def test_session_of_a_new_member_starts_at_its_join_request() -> None:
     assert cell.wrong == []
 
 
-def test_decreasing_group_epoch_breaks_g1() -> None:
+def test_decreasing_group_epoch_is_reported_as_violation_g1() -> None:
     cell = ConsumerCell()
     cell.table.consumers().epoch -= 1
     cell.look()
     assert cell.wrong == ["G1"]
 
 
-def test_decreasing_member_epoch_breaks_g1() -> None:
+def test_decreasing_member_epoch_is_reported_as_violation_g1() -> None:
     """A member epoch must not fall, or old requests could not be told from new ones."""
     cell = ConsumerCell()
     cell.change("a", epoch=1)
@@ -133,7 +133,7 @@ def test_decreasing_member_epoch_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_loaded_group_that_differs_from_the_log_breaks_g1() -> None:
+def test_loaded_group_that_differs_from_the_log_is_reported_as_violation_g1() -> None:
     cell = ConsumerCell()
     cell.fail_over()
     cell.table.consumers().epoch += 1
@@ -141,7 +141,7 @@ def test_loaded_group_that_differs_from_the_log_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_commit_with_a_wrong_epoch_or_unknown_member_breaks_g3() -> None:
+def test_commit_with_a_wrong_epoch_or_unknown_member_is_reported_as_violation_g3() -> None:
     """Another member may own the partition by now."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
@@ -151,7 +151,7 @@ def test_commit_with_a_wrong_epoch_or_unknown_member_breaks_g3() -> None:
     assert cell.wrong == ["G3"] * 3
 
 
-def test_stale_epoch_commit_for_a_revoked_partition_breaks_g3() -> None:
+def test_stale_epoch_commit_for_a_revoked_partition_is_reported_as_violation_g3() -> None:
     """An old epoch is valid only if the member has kept the partition (KIP-1251)."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
@@ -164,7 +164,7 @@ def test_stale_epoch_commit_for_a_revoked_partition_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_partition_owned_by_two_members_breaks_g5() -> None:
+def test_partition_owned_by_two_members_is_reported_as_violation_g5() -> None:
     cell = ConsumerCell()
     for wanted in ({"assigned": {T: (0, 2, 3)}}, {"pending_revocation": {T: (0,)}}):
         cell.change("b", **wanted)
@@ -174,7 +174,7 @@ def test_partition_owned_by_two_members_breaks_g5() -> None:
     assert cell.wrong == ["G5", "G5"]
 
 
-def test_partition_removed_before_its_owner_revokes_it_breaks_g5() -> None:
+def test_partition_removed_before_its_owner_revokes_it_is_reported_as_violation_g5() -> None:
     cell = ConsumerCell()
     cell.change("a", assigned={T: (0,)})
     cell.look()
@@ -187,7 +187,7 @@ def test_partition_removed_before_its_owner_revokes_it_breaks_g5() -> None:
     assert cell.wrong == ["G5", "G5"]
 
 
-def test_member_evicted_before_its_session_timeout_breaks_g6() -> None:
+def test_member_evicted_before_its_session_timeout_is_reported_as_violation_g6() -> None:
     cell = ConsumerCell()
     cell.table.advance(SESSION_MS - 1)
     cell.look()
@@ -196,7 +196,7 @@ def test_member_evicted_before_its_session_timeout_breaks_g6() -> None:
     assert cell.wrong == ["G6"]
 
 
-def test_unrevoked_partition_after_the_rebalance_timeout_breaks_l7() -> None:
+def test_unrevoked_partition_after_the_rebalance_timeout_is_reported_as_violation_l7() -> None:
     cell = ConsumerCell()
     cell.change(
         "a",
@@ -215,7 +215,7 @@ def test_unrevoked_partition_after_the_rebalance_timeout_breaks_l7() -> None:
     assert cell.wrong == ["L7"]
 
 
-def test_member_kept_after_its_session_timeout_breaks_l7() -> None:
+def test_member_kept_after_its_session_timeout_is_reported_as_violation_l7() -> None:
     cell = ConsumerCell()
     for over_ms in (SESSION_MS + LATE_MS, 1):
         assert cell.wrong == []
@@ -224,14 +224,14 @@ def test_member_kept_after_its_session_timeout_breaks_l7() -> None:
     assert cell.wrong == ["L7"]
 
 
-def test_expired_offset_of_a_subscribed_topic_breaks_g8() -> None:
+def test_expired_offset_of_a_subscribed_topic_is_reported_as_violation_g8() -> None:
     cell = ConsumerCell()
     cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
     cell.look(Decision((OffsetCommitted("g", "other", 0, None),), None))
     assert cell.wrong == ["G8"]
 
 
-def test_heartbeat_response_with_an_uncommitted_assignment_breaks_g10() -> None:
+def test_heartbeat_response_with_uncommitted_assignment_is_reported_as_violation_g10() -> None:
     """An epoch, or partitions, that no later coordinator would know of."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch

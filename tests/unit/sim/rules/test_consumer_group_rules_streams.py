@@ -111,7 +111,7 @@ def test_static_streams_member_passes_its_tasks_to_its_successor() -> None:
     assert cell.wrong == []
 
 
-def test_decreasing_streams_group_or_member_epoch_breaks_g1() -> None:
+def test_decreasing_streams_group_or_member_epoch_is_reported_as_violation_g1() -> None:
     cell = StreamsCell()
     cell.streams.streams().epoch -= 1
     cell.look()
@@ -120,7 +120,7 @@ def test_decreasing_streams_group_or_member_epoch_breaks_g1() -> None:
     assert cell.wrong == ["G1", "G1"]
 
 
-def test_loaded_group_that_lacks_a_logged_task_breaks_g1() -> None:
+def test_loaded_group_that_lacks_a_logged_task_is_reported_as_violation_g1() -> None:
     cell = StreamsCell()
     cell.fail_over()
     cell.change("a", assigned=NO_TASKS)
@@ -128,7 +128,7 @@ def test_loaded_group_that_lacks_a_logged_task_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_commit_for_a_task_that_has_moved_breaks_g3() -> None:
+def test_commit_for_a_task_that_has_moved_is_reported_as_violation_g3() -> None:
     """An old epoch is enough only for a task that the member has kept."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
@@ -139,7 +139,7 @@ def test_commit_for_a_task_that_has_moved_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_active_task_of_two_members_breaks_g5() -> None:
+def test_active_task_of_two_members_is_reported_as_violation_g5() -> None:
     """The second one must wait until the first one has revoked it."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
@@ -149,7 +149,7 @@ def test_active_task_of_two_members_breaks_g5() -> None:
     assert cell.wrong == ["G5"]
 
 
-def test_task_removed_before_its_owner_revokes_it_breaks_g5() -> None:
+def test_task_removed_before_its_owner_revokes_it_is_reported_as_violation_g5() -> None:
     cell = StreamsCell()
     first = cell.threads[0]
     first.beat(owned=TargetTasks(tasks("0_0", "1_0")))
@@ -158,7 +158,9 @@ def test_task_removed_before_its_owner_revokes_it_breaks_g5() -> None:
     assert cell.wrong == ["G5"]
 
 
-def test_streams_member_evicted_before_its_session_timeout_breaks_g6() -> None:
+def test_streams_member_evicted_before_its_session_timeout_is_reported_as_violation_g6() -> (
+    None
+):
     cell = StreamsCell()
     cell.streams.advance(SESSION_MS - 1)
     cell.look()
@@ -167,7 +169,7 @@ def test_streams_member_evicted_before_its_session_timeout_breaks_g6() -> None:
     assert cell.wrong == ["G6"]
 
 
-def test_expired_offset_of_a_source_topic_breaks_g8() -> None:
+def test_expired_offset_of_a_source_topic_is_reported_as_violation_g8() -> None:
     """The tasks of the members read the topic."""
     cell = StreamsCell()
     cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
@@ -175,7 +177,7 @@ def test_expired_offset_of_a_source_topic_breaks_g8() -> None:
     assert cell.wrong == ["G8"]
 
 
-def test_heartbeat_response_with_uncommitted_tasks_breaks_g10() -> None:
+def test_heartbeat_response_with_uncommitted_tasks_is_reported_as_violation_g10() -> None:
     """A later coordinator would not have them."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
@@ -186,7 +188,7 @@ def test_heartbeat_response_with_uncommitted_tasks_breaks_g10() -> None:
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_describing_an_uncommitted_member_epoch_breaks_g10() -> None:
+def test_describing_an_uncommitted_member_epoch_is_reported_as_violation_g10() -> None:
     cell = StreamsCell()
     for epoch in (cell.threads[0].epoch, 99):
         assert cell.wrong == []
@@ -198,7 +200,7 @@ def test_describing_an_uncommitted_member_epoch_breaks_g10() -> None:
     assert cell.wrong == ["G10"]
 
 
-def test_unrevoked_task_after_the_rebalance_timeout_breaks_l7() -> None:
+def test_unrevoked_task_after_the_rebalance_timeout_is_reported_as_violation_l7() -> None:
     cell = StreamsCell()
     cell.change(
         "a",

@@ -95,7 +95,7 @@ def test_valid_isr_change_violates_no_invariant() -> None:
         ({}, (), ((2, 2),)),
     ],
 )
-def test_accepting_an_invalid_isr_change_breaks_c5(
+def test_accepting_an_invalid_isr_change_is_reported_as_violation_c5(
     more: dict[str, Any], fenced: tuple[int, ...], isr: tuple[tuple[int, int], ...]
 ) -> None:
     assert accepted(image(state(1, (1,)), fenced=fenced), isr, **more) == ["C5"]
@@ -111,7 +111,7 @@ def test_accepting_an_invalid_isr_change_breaks_c5(
         (state(1, (1, 2)), -1, None, True),
     ],
 )
-def test_broker_kept_in_isr_or_elr_after_unclean_registration_breaks_c7(
+def test_uncleanly_registered_broker_in_isr_or_elr_is_reported_as_violation_c7(
     partition: PartitionImage, previous: int, former: int | None, broken: bool
 ) -> None:
     """Without the epoch of the last registration the shutdown was not clean (KIP-966)."""
@@ -123,13 +123,13 @@ def test_broker_kept_in_isr_or_elr_after_unclean_registration_breaks_c7(
     assert found == (["C7"] if broken else [])
 
 
-def test_acknowledging_an_uncommitted_registration_breaks_c7() -> None:
+def test_acknowledging_an_uncommitted_registration_is_reported_as_violation_c7() -> None:
     request = {"broker_id": 2, "previous_broker_epoch": -1}
     found = wrong(ApiKey.BROKER_REGISTRATION, request, {"broker_epoch": 50})
     assert found == ["C7"]
 
 
-def test_overlapping_producer_id_blocks_break_c10() -> None:
+def test_overlapping_producer_id_blocks_are_reported_as_violation_c10() -> None:
     model = ClusterModel()
 
     def given(first: int) -> list[str]:

@@ -136,24 +136,26 @@ def test_valid_partition_change_violates_no_invariant(recorded: MetadataRecordEv
         {"replicas": (1, 2)},
     ],
 )
-def test_wrong_partition_or_leader_epoch_increments_break_c1(more: dict[str, Any]) -> None:
+def test_wrong_partition_or_leader_epoch_increments_are_reported_as_violation_c1(
+    more: dict[str, Any],
+) -> None:
     """One partition epoch for each change; one leader epoch for a new leader or fewer replicas."""
     assert "C1" in wrong(change(state(1, (1, 2, 3)), 1, (1, 2), **more))
 
 
-def test_new_leader_in_an_old_epoch_breaks_c1() -> None:
+def test_new_leader_in_an_old_epoch_is_reported_as_violation_c1() -> None:
     """Followers would not notice."""
     assert wrong(change(state(1, (1, 2)), 2, (2,), leader_epoch=5)) == ["C1"]
 
 
-def test_second_leader_of_an_epoch_breaks_c4() -> None:
+def test_second_leader_of_an_epoch_is_reported_as_violation_c4() -> None:
     """The first recorded leader of an epoch is its only valid leader."""
     model = ClusterModel()
     model.leader_of[ID, 0, 6] = 3
     assert wrong(change(state(1, (1, 2)), 2, (2,), model=model)) == ["C4"]
 
 
-def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
+def test_two_brokers_that_lead_in_one_epoch_are_reported_as_violation_c4() -> None:
     """C4 checks which brokers act as leaders, as well as the controller's records."""
     partition = PartitionModel("t-0", internal=False)
     log: Any = SimpleNamespace(topic_id=ID, name="t-0", storage=MemoryStorage())
@@ -185,7 +187,9 @@ def test_two_brokers_that_lead_in_one_epoch_break_c4() -> None:
         change(state(NO_LEADER, (), (), (3,)), 2, (2,), recovering=True),
     ],
 )
-def test_electing_an_ineligible_leader_breaks_c6(recorded: MetadataRecordEvent) -> None:
+def test_electing_an_ineligible_leader_is_reported_as_violation_c6(
+    recorded: MetadataRecordEvent,
+) -> None:
     """An unclean election must be enabled, and requires that no better replica is alive."""
     assert wrong(recorded) == ["C6"]
 
@@ -242,7 +246,7 @@ def test_registration_of_a_fenced_broker_or_the_same_incarnation_violates_no_inv
         (registered(60, incarnation=2), image(state(1, (1, 3)))),
     ],
 )
-def test_conflicting_broker_registration_breaks_c7(
+def test_conflicting_broker_registration_is_reported_as_violation_c7(
     record: BrokerRegistered, before: MetadataImage
 ) -> None:
     """C7 rejects a registration with a live predecessor, a wrong epoch or a duplicate."""
@@ -250,7 +254,7 @@ def test_conflicting_broker_registration_breaks_c7(
 
 
 @pytest.mark.parametrize("kept", [state(1, (1, 3), (2,)), state(2, (2,))])
-def test_broker_kept_in_isr_or_elr_after_an_unclean_restart_breaks_r18(
+def test_uncleanly_restarted_broker_in_isr_or_elr_is_reported_as_violation_r18(
     kept: PartitionImage,
 ) -> None:
     model = ClusterModel()
@@ -277,7 +281,7 @@ def test_unclean_shutdown_mark_is_cleared_when_the_broker_rejoins_the_isr() -> N
     ("isr", "replicas", "broken"),
     [((1, 3), (1, 3), False), ((1,), (1, 3), True), ((1, 2), (1, 2), False)],
 )
-def test_reassignment_that_ends_too_early_breaks_c9(
+def test_reassignment_that_ends_too_early_is_reported_as_violation_c9(
     isr: tuple[int, ...], replicas: tuple[int, ...], broken: bool
 ) -> None:
     """All target replicas must be in sync, unless the reassignment is cancelled."""
@@ -293,14 +297,14 @@ def test_reverted_reassignment_is_not_checked_as_a_completed_one() -> None:
     assert "C9" not in wrong(given_up)
 
 
-def test_reused_topic_id_breaks_c11() -> None:
+def test_reused_topic_id_is_reported_as_violation_c11() -> None:
     model = ClusterModel()
     assert wrong(other(TopicCreated("t", ID), image(None), model)) == []
     assert wrong(other(TopicCreated("u", ID), image(None), model)) == ["C11"]
     assert wrong(other(TopicCreated("t", ID), image(state(1, (1,))), ClusterModel())) == ["C11"]
 
 
-def test_leader_in_another_topics_directory_breaks_c11() -> None:
+def test_leader_in_another_topics_directory_is_reported_as_violation_c11() -> None:
     """A leader must not serve a directory that belongs to another topic id."""
     storage = MemoryStorage()
     claim_directory(storage, "t-0", UUID(int=7))

@@ -70,7 +70,7 @@ def test_healthy_cluster_meets_all_convergence_conditions() -> None:
     assert found(scenario) == (None, None)
 
 
-def test_crashed_broker_that_is_expected_to_be_up_breaks_l2() -> None:
+def test_crashed_broker_that_is_expected_to_be_up_is_reported_as_violation_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
         at_once = name(first_unmet_rule(s, [1, 3]))
@@ -82,7 +82,7 @@ def test_crashed_broker_that_is_expected_to_be_up_breaks_l2() -> None:
     assert found(scenario) == ("L2", "L4", None)
 
 
-def test_restarted_broker_that_has_not_registered_again_breaks_l2() -> None:
+def test_restarted_broker_that_has_not_registered_again_is_reported_as_violation_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
         s.broker(2).restart()
@@ -95,7 +95,7 @@ def test_restarted_broker_that_has_not_registered_again_breaks_l2() -> None:
     assert found(scenario) == ("L2", "L2")
 
 
-def test_new_controller_breaks_l1_for_a_while() -> None:
+def test_recently_changed_controller_is_reported_as_violation_l1() -> None:
     """L1 requires a stable controller."""
 
     async def scenario(s: Simulation) -> Any:
@@ -116,15 +116,15 @@ def _changed(**fields: Any) -> str | None:
     return unmet_rule
 
 
-def test_partition_without_a_leader_breaks_l3() -> None:
+def test_partition_without_a_leader_is_reported_as_violation_l3() -> None:
     assert _changed(leader=-1) == "L3"
 
 
-def test_replica_that_is_not_in_sync_breaks_l4() -> None:
+def test_replica_that_is_not_in_sync_is_reported_as_violation_l4() -> None:
     assert _changed(isr=(1, 2)) == "L4"
 
 
-def test_unfinished_reassignment_breaks_l8() -> None:
+def test_unfinished_reassignment_is_reported_as_violation_l8() -> None:
     assert _changed(adding=(3,)) == "L8"
 
 
@@ -139,7 +139,7 @@ def test_partition_may_be_leaderless_while_its_last_isr_member_is_down() -> None
     assert found(scenario) is None
 
 
-def test_replicas_with_different_bytes_or_epoch_caches_break_r21() -> None:
+def test_replicas_with_different_bytes_or_epoch_caches_are_reported_as_violation_r21() -> None:
     async def scenario(s: Simulation) -> Any:
         log = hosted(s, 2).log
         batches = log.segments[0].batches
@@ -192,7 +192,7 @@ def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
     assert found(scenario) == ("R21", None)
 
 
-def test_replicas_with_different_producer_state_break_r21() -> None:
+def test_replicas_with_different_producer_state_are_reported_as_violation_r21() -> None:
     """A replica with other producer state would, as leader, take a retry for a new batch."""
 
     async def scenario(s: Simulation) -> Any:
@@ -206,7 +206,7 @@ def test_replicas_with_different_producer_state_break_r21() -> None:
     assert found(scenario) == (None, "R21")
 
 
-def test_committed_record_on_no_disk_breaks_r20() -> None:
+def test_committed_record_on_no_disk_is_reported_as_violation_r20() -> None:
     async def scenario(s: Simulation) -> Any:
         expected = s.invariants.model.partition(hosted(s, 1).log)
         expected.committed.append(Entry(1, 2, 0, 4711))
@@ -217,7 +217,7 @@ def test_committed_record_on_no_disk_breaks_r20() -> None:
     assert found(scenario) == "R20"
 
 
-def test_busy_loop_in_an_idle_cluster_breaks_l9() -> None:
+def test_busy_loop_in_an_idle_cluster_is_reported_as_violation_l9() -> None:
     async def scenario(s: Simulation) -> Any:
         before = s.loop.steps
         await s.sleep(2)

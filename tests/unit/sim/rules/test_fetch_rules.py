@@ -37,7 +37,7 @@ def test_normal_list_offsets_and_fetch_responses_violate_no_invariant() -> None:
     assert broken(scenario) is None
 
 
-def test_decreasing_latest_offset_breaks_r8() -> None:
+def test_decreasing_latest_offset_is_reported_as_violation_r8() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
         s.invariants.model.partition(partition.log).latest[0] = 9
@@ -46,7 +46,7 @@ def test_decreasing_latest_offset_breaks_r8() -> None:
     assert broken(scenario) == "R8"
 
 
-def test_latest_offset_before_the_high_watermark_reaches_the_epoch_start_breaks_r8() -> None:
+def test_latest_offset_served_too_early_by_a_new_leader_is_reported_as_violation_r8() -> None:
     """A new leader does not know yet what was committed before it (KIP-207)."""
 
     async def scenario(s: Simulation) -> None:
@@ -65,7 +65,9 @@ def test_latest_offset_before_the_high_watermark_reaches_the_epoch_start_breaks_
 
 
 @pytest.mark.parametrize("field", ["current_leader_epoch", "last_fetched_epoch"])
-def test_records_sent_to_a_follower_with_a_wrong_epoch_break_r16(field: str) -> None:
+def test_records_sent_to_a_follower_with_a_wrong_epoch_are_reported_as_violation_r16(
+    field: str,
+) -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)
 
@@ -106,7 +108,7 @@ def test_unknown_last_fetched_epoch_at_the_log_start_violates_no_invariant() -> 
     assert broken(scenario) is None
 
 
-def test_response_in_a_leader_epoch_that_differs_from_the_metadata_breaks_w3() -> None:
+def test_response_in_the_wrong_leader_epoch_is_reported_as_violation_w3() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
         assert partition.leader is not None

@@ -41,7 +41,7 @@ def test_normal_classic_group_lifecycle_violates_no_invariant() -> None:
     assert cell.wrong == []
 
 
-def test_decreasing_generation_breaks_g1() -> None:
+def test_decreasing_generation_is_reported_as_violation_g1() -> None:
     cell = GroupCell()
     cell.stable(None)
     cell.desk.group().generation_id = 0
@@ -49,7 +49,7 @@ def test_decreasing_generation_breaks_g1() -> None:
     assert "G1" in cell.wrong
 
 
-def test_rebalance_that_ends_in_the_same_generation_breaks_g1() -> None:
+def test_rebalance_that_ends_in_the_same_generation_is_reported_as_violation_g1() -> None:
     """A rebalance needs a new generation to distinguish old members from current ones."""
     cell = GroupCell()
     cell.stable(None)
@@ -58,7 +58,7 @@ def test_rebalance_that_ends_in_the_same_generation_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_loaded_generation_older_than_the_last_synced_one_breaks_g1() -> None:
+def test_loaded_generation_older_than_the_last_synced_one_is_reported_as_violation_g1() -> None:
     """The generation is in the log before anybody has its assignment."""
     cell = GroupCell()
     cell.offsets.history("g").synced = 2
@@ -66,7 +66,7 @@ def test_loaded_generation_older_than_the_last_synced_one_breaks_g1() -> None:
     assert cell.wrong == ["G1"]
 
 
-def test_commit_with_a_wrong_generation_breaks_g3() -> None:
+def test_commit_with_a_wrong_generation_is_reported_as_violation_g3() -> None:
     cell = GroupCell()
     [joined] = cell.stable(None)
     command = CommitOffsets("g", 7, joined.member_id, None, (OffsetToCommit("t", 0, 1),))
@@ -74,7 +74,7 @@ def test_commit_with_a_wrong_generation_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_commit_accepted_from_a_superseded_generation_breaks_g3() -> None:
+def test_commit_accepted_from_a_superseded_generation_is_reported_as_violation_g3() -> None:
     cell = GroupCell()
     [joined] = cell.stable(None)
     cell.offsets.history("g").synced = 2
@@ -82,7 +82,7 @@ def test_commit_accepted_from_a_superseded_generation_breaks_g3() -> None:
     assert cell.wrong == ["G3"]
 
 
-def test_commit_from_a_non_member_breaks_g3() -> None:
+def test_commit_from_a_non_member_is_reported_as_violation_g3() -> None:
     cell = GroupCell()
     cell.stable(None)
     for member, generation in (("stranger", 1), ("", -1)):
@@ -91,7 +91,7 @@ def test_commit_from_a_non_member_breaks_g3() -> None:
     assert cell.wrong == ["G3", "G3"]
 
 
-def test_member_in_a_generation_that_it_has_not_joined_breaks_g5() -> None:
+def test_member_in_a_generation_that_it_has_not_joined_is_reported_as_violation_g5() -> None:
     """It still reads what the leader gives to others."""
     cell = GroupCell()
     cell.stable(None, None)
@@ -109,7 +109,7 @@ def test_static_member_may_enter_a_generation_without_rejoining() -> None:
     assert cell.wrong == []
 
 
-def test_member_evicted_before_its_session_timeout_breaks_g6() -> None:
+def test_member_evicted_before_its_session_timeout_is_reported_as_violation_g6() -> None:
     cell = GroupCell()
     _, second = cell.stable(None, None)
     cell.desk.advance(SESSION_MS - 1)
@@ -152,7 +152,7 @@ def test_txn_offset_commit_does_not_renew_the_session() -> None:
     assert cell.wrong == []
 
 
-def test_two_holders_of_an_instance_id_break_g7() -> None:
+def test_two_holders_of_an_instance_id_are_reported_as_violation_g7() -> None:
     """One of them should have been replaced."""
     cell = GroupCell()
     cell.stable("i", None)
@@ -162,7 +162,7 @@ def test_two_holders_of_an_instance_id_break_g7() -> None:
     assert cell.wrong == ["G7"]
 
 
-def test_accepted_heartbeat_of_a_replaced_static_member_breaks_g7() -> None:
+def test_accepted_heartbeat_of_a_replaced_static_member_is_reported_as_violation_g7() -> None:
     cell = GroupCell()
     [joined] = cell.stable("i")
     cell.desk.join(instance_id="i")
@@ -172,7 +172,7 @@ def test_accepted_heartbeat_of_a_replaced_static_member_breaks_g7() -> None:
     assert cell.wrong == ["G7"]
 
 
-def test_deleted_offset_of_a_subscribed_topic_breaks_g8() -> None:
+def test_deleted_offset_of_a_subscribed_topic_is_reported_as_violation_g8() -> None:
     cell = GroupCell()
     cell.stable(None)
     cell.look(Decision((OffsetCommitted("g", "t", 0, None),), None))
@@ -187,7 +187,7 @@ def test_deleted_offset_of_an_unsubscribed_topic_violates_no_invariant() -> None
     assert cell.wrong == []
 
 
-def test_offset_that_expires_too_early_breaks_g8() -> None:
+def test_offset_that_expires_too_early_is_reported_as_violation_g8() -> None:
     """The retention of an empty group begins when its last member leaves (KIP-211)."""
     for more_ms, expected in ((4, ["G8"]), (5, [])):
         cell = GroupCell()
@@ -203,7 +203,7 @@ def test_offset_that_expires_too_early_breaks_g8() -> None:
         assert cell.wrong == expected
 
 
-def test_waiting_for_sync_group_beyond_the_rebalance_timeout_breaks_l7() -> None:
+def test_sync_wait_beyond_the_rebalance_timeout_is_reported_as_violation_l7() -> None:
     """A member that sends no SyncGroup must be removed (KAFKA-12890)."""
     cell = GroupCell()
     cell.desk.join_all(None)

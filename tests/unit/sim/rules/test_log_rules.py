@@ -82,7 +82,7 @@ class World:
         return Replica(broker, chain.log, self.expected, chain, epoch, entries, before)
 
 
-def test_same_offset_and_epoch_with_another_batch_breaks_r1() -> None:
+def test_same_offset_and_epoch_with_another_batch_is_reported_as_violation_r1() -> None:
     """Two replicas may not differ where they name the same entry."""
     world = World()
     world.log(1, batch(0, value=b"one"))
@@ -91,7 +91,7 @@ def test_same_offset_and_epoch_with_another_batch_breaks_r1() -> None:
     assert wrong("appended", world.event(2, new=1)) == ["R1"]
 
 
-def test_offset_gap_and_decreasing_epoch_break_r14() -> None:
+def test_offset_gap_and_decreasing_epoch_are_reported_as_violation_r14() -> None:
     world = World()
     world.log(1, batch(0), batch(2))
     assert wrong("appended", world.event(1, new=1, before=1, log_end_offset=3)) == ["R14"]
@@ -99,7 +99,7 @@ def test_offset_gap_and_decreasing_epoch_break_r14() -> None:
     assert wrong("appended", world.event(2, new=1, before=1)) == ["R14"]
 
 
-def test_leader_high_watermark_over_a_diverged_record_breaks_r2() -> None:
+def test_leader_high_watermark_over_a_diverged_record_is_reported_as_violation_r2() -> None:
     world = World()
     right = world.log(1, batch(0, value=b"committed"))
     world.expected.committed = list(right.entries)
@@ -109,7 +109,7 @@ def test_leader_high_watermark_over_a_diverged_record_breaks_r2() -> None:
     assert wrong("watermark", world.event(1, leads=True, high_watermark=1)) == []
 
 
-def test_leader_without_a_committed_record_breaks_r3() -> None:
+def test_leader_without_a_committed_record_is_reported_as_violation_r3() -> None:
     """A replica that lacks a committed record must not become leader."""
     world = World()
     full = world.log(1, batch(0), batch(1))
@@ -216,21 +216,21 @@ def test_metadata_log_loss_is_never_permitted() -> None:
     assert wrong("led", world.event(2, leads=True)._replace(isr=(2,))) == ["R3"]
 
 
-def test_log_start_high_watermark_and_log_end_out_of_order_break_r7() -> None:
+def test_misordered_log_start_high_watermark_and_end_are_reported_as_violation_r7() -> None:
     world = World()
     world.log(1, batch(0))
     assert broken("R7", "truncated", world.event(1, high_watermark=2))
     assert broken("R7", "truncated", world.event(1, high_watermark=0, log_start_offset=1))
 
 
-def test_decreasing_high_watermark_within_a_leader_epoch_breaks_r7() -> None:
+def test_decreasing_high_watermark_within_a_leader_epoch_is_reported_as_violation_r7() -> None:
     world = World()
     world.log(1, batch(0), batch(1))
     assert wrong("watermark", world.event(1, leads=True, high_watermark=2)) == []
     assert wrong("watermark", world.event(1, leads=True, high_watermark=1)) == ["R7"]
 
 
-def test_truncating_committed_records_breaks_r13() -> None:
+def test_truncating_committed_records_is_reported_as_violation_r13() -> None:
     world = World()
     chain = world.log(1, batch(0), batch(1))
     world.expected.committed = list(chain.entries)
@@ -268,7 +268,7 @@ def test_unclean_leaders_log_becomes_the_committed_log() -> None:
     assert wrong("led", world.event(1)._replace(epoch=5)) == []
 
 
-def test_follower_high_watermark_over_a_diverged_record_breaks_r2() -> None:
+def test_follower_high_watermark_over_a_diverged_record_is_reported_as_violation_r2() -> None:
     """A follower must truncate before it adopts the high watermark (KAFKA-14704)."""
     world = World()
     right = world.log(1, batch(0, value=b"committed"))
@@ -280,7 +280,7 @@ def test_follower_high_watermark_over_a_diverged_record_breaks_r2() -> None:
     assert not broken("R2", "watermark", moved._replace(partition=None))
 
 
-def test_epoch_cache_entries_that_differ_from_the_batches_break_r15() -> None:
+def test_epoch_cache_entries_contradicting_the_log_are_reported_as_violation_r15() -> None:
     world = World()
     log: Any = world.log(1, batch(0), batch(1, epoch=2)).log
     assert broken("R15", "truncated", world.event(1))
@@ -307,7 +307,7 @@ def test_checkpoint_of_an_earlier_process_may_cover_only_committed_records() -> 
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_high_watermark_raised_by_a_restart_breaks_r7() -> None:
+def test_high_watermark_raised_by_a_restart_is_reported_as_violation_r7() -> None:
     world = World()
     old = world.log(1, batch(0), batch(1))
     new: Any = world.log(1, batch(0), batch(1)).log
@@ -317,13 +317,15 @@ def test_high_watermark_raised_by_a_restart_breaks_r7() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_log_files_of_a_deleted_topic_with_the_same_name_break_c11() -> None:
+def test_log_files_of_a_deleted_topic_with_the_same_name_are_reported_as_violation_c11() -> (
+    None
+):
     world = World()
     world.log(1, batch(0))
     assert wrong("opened", opened(world, 1)) == ["C11"]
 
 
-def test_corrupt_batch_kept_by_log_recovery_breaks_s2() -> None:
+def test_corrupt_batch_kept_by_log_recovery_is_reported_as_violation_s2() -> None:
     world = World()
     sound, rotten = batch(0), batch(1)
     old = world.log(1, sound, rotten)
@@ -331,7 +333,7 @@ def test_corrupt_batch_kept_by_log_recovery_breaks_s2() -> None:
     assert wrong("opened", opened(world, 1, old)) == ["S2"]
 
 
-def test_records_lost_on_restart_without_a_disk_fault_breaks_s3() -> None:
+def test_records_lost_on_restart_without_a_disk_fault_is_reported_as_violation_s3() -> None:
     world = World()
     old = world.log(1, batch(0), batch(1))
     new = world.log(1, batch(0))
@@ -340,7 +342,7 @@ def test_records_lost_on_restart_without_a_disk_fault_breaks_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_recovery_dropping_intact_batches_breaks_s3() -> None:
+def test_recovery_dropping_intact_batches_is_reported_as_violation_s3() -> None:
     """A torn last batch is no reason to drop the batches before it."""
     world = World()
     old = world.log(1, batch(0), batch(1), batch(2))
@@ -352,7 +354,7 @@ def test_recovery_dropping_intact_batches_breaks_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_truncating_committed_records_that_survived_a_disk_loss_breaks_r13() -> None:
+def test_truncating_surviving_committed_records_is_reported_as_violation_r13() -> None:
     world = World()
     chain = world.log(1, batch(0), batch(1), batch(2))
     world.expected.committed = list(chain.entries)

@@ -83,13 +83,13 @@ def test_consistent_leader_isr_and_elr_violate_no_invariant(
         (1, (1, 2), (3,)),  # enough are in sync
     ],
 )
-def test_inconsistent_leader_isr_or_elr_breaks_c2(
+def test_inconsistent_leader_isr_or_elr_is_reported_as_violation_c2(
     leader: int, isr: tuple[int, ...], elr: tuple[int, ...]
 ) -> None:
     assert wrong(leader, isr, elr) == ["C2"]
 
 
-def test_fenced_or_leaving_member_of_an_isr_breaks_c3() -> None:
+def test_fenced_or_leaving_member_of_an_isr_is_reported_as_violation_c3() -> None:
     """C3 applies even to the last member of an ISR."""
     assert wrong(1, (1, 2), fenced=2) == ["C3"]
     assert wrong(1, (1,), shutting_down=1) == ["C3"]

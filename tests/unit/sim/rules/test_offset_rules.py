@@ -87,7 +87,7 @@ def test_normal_group_and_offset_responses_violate_no_invariant() -> None:
     assert cell.wrong == []
 
 
-def test_partition_with_two_owners_breaks_g2() -> None:
+def test_partition_with_two_owners_is_reported_as_violation_g2() -> None:
     """Both would read it."""
     cell = GroupCell()
     synced(cell, "a", assignment(0, 1))
@@ -95,7 +95,7 @@ def test_partition_with_two_owners_breaks_g2() -> None:
     assert cell.wrong == ["G2"]
 
 
-def test_second_assignment_in_a_generation_breaks_g2() -> None:
+def test_second_assignment_in_a_generation_is_reported_as_violation_g2() -> None:
     """A member that asks again is given the same."""
     cell = GroupCell()
     synced(cell, "a", assignment(0))
@@ -103,7 +103,7 @@ def test_second_assignment_in_a_generation_breaks_g2() -> None:
     assert cell.wrong == ["G2"]
 
 
-def test_assignment_that_the_leader_has_not_sent_breaks_g2() -> None:
+def test_assignment_that_the_leader_has_not_sent_is_reported_as_violation_g2() -> None:
     """The coordinator hands out, and does not assign."""
     cell = GroupCell()
     [member] = cell.stable(None)
@@ -113,7 +113,7 @@ def test_assignment_that_the_leader_has_not_sent_breaks_g2() -> None:
     assert cell.wrong == ["G2"]
 
 
-def test_loading_offsets_that_differ_from_the_log_breaks_g4() -> None:
+def test_loading_offsets_that_differ_from_the_log_is_reported_as_violation_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     cell.look()
@@ -121,7 +121,9 @@ def test_loading_offsets_that_differ_from_the_log_breaks_g4() -> None:
 
 
 @pytest.mark.parametrize("broken", [True, False])
-def test_successful_response_before_the_record_is_committed_breaks_g4(broken: bool) -> None:
+def test_success_response_before_the_record_is_committed_is_reported_as_violation_g4(
+    broken: bool,
+) -> None:
     """A success must wait for the commit; an error promises nothing, so it need not wait."""
     cell = GroupCell()
     answer: Deferred[None] = Deferred()
@@ -134,14 +136,14 @@ def test_successful_response_before_the_record_is_committed_breaks_g4(broken: bo
     assert cell.wrong == ["G4"] * broken
 
 
-def test_acknowledged_offset_that_is_not_committed_breaks_g4() -> None:
+def test_acknowledged_offset_that_is_not_committed_is_reported_as_violation_g4() -> None:
     """Its consumer will not commit it again."""
     cell = GroupCell()
     acknowledged(cell, 5)
     assert cell.wrong == ["G4"]
 
 
-def test_offset_visible_before_it_is_in_the_log_breaks_g4() -> None:
+def test_offset_visible_before_it_is_in_the_log_is_reported_as_violation_g4() -> None:
     """The log may refuse it."""
     cell = GroupCell()
     [member] = cell.stable(None)
@@ -150,7 +152,7 @@ def test_offset_visible_before_it_is_in_the_log_breaks_g4() -> None:
     assert cell.wrong == ["G4"]
 
 
-def test_fetched_offset_that_was_never_committed_breaks_g4() -> None:
+def test_fetched_offset_that_was_never_committed_is_reported_as_violation_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     fetched(cell, 6)
@@ -158,7 +160,9 @@ def test_fetched_offset_that_was_never_committed_breaks_g4() -> None:
 
 
 @pytest.mark.parametrize("know", [acknowledged, fetched])
-def test_fetched_offset_older_than_an_acknowledged_or_fetched_one_breaks_g4(know: Any) -> None:
+def test_fetched_offset_older_than_a_confirmed_one_is_reported_as_violation_g4(
+    know: Any,
+) -> None:
     cell = GroupCell()
     committed(cell, 5, 7)
     know(cell, 7)
@@ -166,7 +170,7 @@ def test_fetched_offset_older_than_an_acknowledged_or_fetched_one_breaks_g4(know
     assert cell.wrong == ["G4"]
 
 
-def test_lost_committed_offset_breaks_g4() -> None:
+def test_lost_committed_offset_is_reported_as_violation_g4() -> None:
     cell = GroupCell()
     committed(cell, 5)
     acknowledged(cell, 5)
@@ -174,7 +178,7 @@ def test_lost_committed_offset_breaks_g4() -> None:
     assert cell.wrong == ["G4"]
 
 
-def test_member_missing_from_the_leaders_join_response_breaks_g9() -> None:
+def test_member_missing_from_the_leaders_join_response_is_reported_as_violation_g9() -> None:
     """Nothing would be assigned to it."""
     cell = GroupCell()
     joined(cell, "a", "a", "a")
@@ -182,7 +186,7 @@ def test_member_missing_from_the_leaders_join_response_breaks_g9() -> None:
     assert cell.wrong == ["G9"]
 
 
-def test_two_leaders_of_a_generation_break_g9() -> None:
+def test_two_leaders_of_a_generation_are_reported_as_violation_g9() -> None:
     cell = GroupCell()
     cell.stable(None)
     joined(cell, "a", "a", "a", "b")

@@ -47,7 +47,7 @@ def test_idempotent_producer_with_retries_and_failover_violates_no_invariant() -
 
 @pytest.mark.long
 @pytest.mark.parametrize("sequence", [0, 2])
-def test_a_batch_out_of_sequence_breaks_p1(sequence: int) -> None:
+def test_batch_out_of_sequence_is_reported_as_violation_p1(sequence: int) -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         forced(s, sequence)
@@ -55,7 +55,7 @@ def test_a_batch_out_of_sequence_breaks_p1(sequence: int) -> None:
     assert broken(scenario) == "P1"
 
 
-def test_new_producer_epoch_with_a_nonzero_sequence_breaks_p1() -> None:
+def test_new_producer_epoch_with_a_nonzero_sequence_is_reported_as_violation_p1() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         forced(s, 1, epoch=2)
@@ -63,7 +63,7 @@ def test_new_producer_epoch_with_a_nonzero_sequence_breaks_p1() -> None:
     assert broken(scenario) == "P1"
 
 
-def test_older_producer_epoch_after_a_newer_one_breaks_p3() -> None:
+def test_older_producer_epoch_after_a_newer_one_is_reported_as_violation_p3() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0, epoch=2)
         forced(s, 1, epoch=1)
@@ -71,7 +71,7 @@ def test_older_producer_epoch_after_a_newer_one_breaks_p3() -> None:
     assert broken(scenario) == "P3"
 
 
-def test_new_leader_with_missing_producer_state_breaks_p4() -> None:
+def test_new_leader_with_missing_producer_state_is_reported_as_violation_p4() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
         for broker in s.invariants.model.brokers.values():
@@ -85,7 +85,7 @@ def test_new_leader_with_missing_producer_state_breaks_p4() -> None:
 
 
 @pytest.mark.parametrize("what", ["invented", "ahead", "short"])
-def test_wrong_producer_state_after_truncation_breaks_p4(what: str) -> None:
+def test_wrong_producer_state_after_truncation_is_reported_as_violation_p4(what: str) -> None:
     """A producer that never wrote, a batch that was never written, or too few batches."""
 
     async def scenario(s: Simulation) -> None:
@@ -108,7 +108,7 @@ def test_wrong_producer_state_after_truncation_breaks_p4(what: str) -> None:
         ProducerStates.truncate = real  # type: ignore[method-assign]
 
 
-def test_batch_acknowledged_with_a_wrong_offset_breaks_p5() -> None:
+def test_batch_acknowledged_with_a_wrong_offset_is_reported_as_violation_p5() -> None:
     """A batch must be acknowledged with the offset at which it was first written."""
 
     async def scenario(s: Simulation) -> None:
@@ -125,7 +125,7 @@ def test_batch_acknowledged_with_a_wrong_offset_breaks_p5() -> None:
     assert broken(scenario) == "P5"
 
 
-def test_producer_id_allocated_twice_breaks_p7() -> None:
+def test_producer_id_allocated_twice_is_reported_as_violation_p7() -> None:
     """Two producers with one id would take each other's batches for their own."""
 
     async def scenario(s: Simulation) -> None:

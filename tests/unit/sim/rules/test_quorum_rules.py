@@ -81,14 +81,14 @@ def test_durable_vote_for_an_up_to_date_candidate_violates_no_invariant() -> Non
     assert wrong("answered", event) == []
 
 
-def test_second_vote_in_an_epoch_breaks_k7() -> None:
+def test_second_vote_in_an_epoch_is_reported_as_violation_k7() -> None:
     model = ClusterModel()
     model.votes[1, 3] = 3
     event = answered(voted(), model, replica_epoch=3, replica_id=2, last_offset=0)
     assert wrong("answered", event) == ["K7"]
 
 
-def test_vote_that_is_not_on_the_disk_breaks_k7() -> None:
+def test_vote_that_is_not_on_the_disk_is_reported_as_violation_k7() -> None:
     """A vote must be stored, or the node could vote again after a restart."""
     node = voted()
     node._store.write(ElectionState(3))
@@ -96,7 +96,7 @@ def test_vote_that_is_not_on_the_disk_breaks_k7() -> None:
     assert wrong("answered", event) == ["K7"]
 
 
-def test_vote_for_a_log_that_is_behind_breaks_k8() -> None:
+def test_vote_for_a_log_that_is_behind_is_reported_as_violation_k8() -> None:
     """The voter has something that the candidate lacks."""
     node = voted()
     append(node.log, 2)
@@ -104,7 +104,7 @@ def test_vote_for_a_log_that_is_behind_breaks_k8() -> None:
     assert wrong("answered", event) == ["K8"]
 
 
-def test_pre_vote_granted_by_a_leader_breaks_k12() -> None:
+def test_pre_vote_granted_by_a_leader_is_reported_as_violation_k12() -> None:
     node = leading()
     event = answered(
         node, ClusterModel(), replica_epoch=1, replica_id=2, last_offset=9, pre_vote=True
@@ -113,14 +113,16 @@ def test_pre_vote_granted_by_a_leader_breaks_k12() -> None:
     assert wrong("answered", event) == ["K12"]
 
 
-def test_leader_that_stays_after_its_check_quorum_timeout_breaks_k15() -> None:
+def test_leader_that_stays_after_its_check_quorum_timeout_is_reported_as_violation_k15() -> (
+    None
+):
     """One and a half fetch timeouts after the last fetch of a majority it resigns."""
     node = leading()
     assert wrong("answered", answered(node, ClusterModel(), ticked_ms=3_000)) == []
     assert wrong("answered", answered(node, ClusterModel(), ticked_ms=3_001)) == ["K15"]
 
 
-def test_quorum_epoch_forgotten_on_restart_breaks_k9() -> None:
+def test_quorum_epoch_forgotten_on_restart_is_reported_as_violation_k9() -> None:
     model = ClusterModel()
     model.quorum_epochs[1] = 4
     event = SimpleNamespace(broker=living(voted(3)), model=model)
@@ -129,7 +131,7 @@ def test_quorum_epoch_forgotten_on_restart_breaks_k9() -> None:
     assert wrong("started", event) == []
 
 
-def test_uncommitted_metadata_that_is_applied_breaks_c8() -> None:
+def test_uncommitted_metadata_that_is_applied_is_reported_as_violation_c8() -> None:
     """The image is ahead of the watermark."""
     node, model = machine(), ClusterModel()
     model.brokers[1] = living(node)
@@ -151,7 +153,7 @@ def led(node: QuorumMachine, model: ClusterModel, broker: int = 1, epoch: int = 
     )
 
 
-def test_second_leader_of_an_epoch_breaks_k1_and_a_second_process_k10() -> None:
+def test_two_leaders_of_an_epoch_are_reported_as_violations_k1_and_k10() -> None:
     """Only one incarnation of one node may lead in an epoch."""
     model, node = ClusterModel(), leading()
     assert wrong("led", led(node, model)) == []
@@ -160,7 +162,9 @@ def test_second_leader_of_an_epoch_breaks_k1_and_a_second_process_k10() -> None:
 
 
 @pytest.mark.parametrize(("durable", "broken"), [(1, []), (0, ["K6"])])
-def test_commit_without_a_durable_majority_breaks_k6(durable: int, broken: list[str]) -> None:
+def test_commit_without_a_durable_majority_is_reported_as_violation_k6(
+    durable: int, broken: list[str]
+) -> None:
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
     event = led(node, model)
@@ -170,7 +174,7 @@ def test_commit_without_a_durable_majority_breaks_k6(durable: int, broken: list[
     assert wrong("watermark", event) == broken
 
 
-def test_commit_without_a_record_of_the_current_epoch_breaks_k6() -> None:
+def test_commit_without_a_record_of_the_current_epoch_is_reported_as_violation_k6() -> None:
     """A majority holds the older one, and it may yet be overwritten (Raft, 5.4.2)."""
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
@@ -179,7 +183,7 @@ def test_commit_without_a_record_of_the_current_epoch_breaks_k6() -> None:
     assert wrong("watermark", event) == ["K6"]
 
 
-def test_log_start_offset_not_covered_by_a_snapshot_breaks_k14() -> None:
+def test_log_start_offset_not_covered_by_a_snapshot_is_reported_as_violation_k14() -> None:
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
     event = led(node, model)
@@ -188,7 +192,7 @@ def test_log_start_offset_not_covered_by_a_snapshot_breaks_k14() -> None:
     assert "K14" in wrong("watermark", event)
 
 
-def test_leading_after_removal_from_the_voters_is_committed_breaks_k16() -> None:
+def test_leading_after_removal_from_the_voters_is_reported_as_violation_k16() -> None:
     node = leading()
     node.history.add(node.log.log_end_offset, static_voters((2, 3)))
     append(node.log, epoch=1)
@@ -201,7 +205,7 @@ def test_leading_after_removal_from_the_voters_is_committed_breaks_k16() -> None
     ("epoch", "voters", "broken"),
     [(1, VOTERS, []), (1, (2, 3), ["K17"]), (2, (2, 3), [])],
 )
-def test_voters_that_differ_from_the_last_voters_record_break_k17(
+def test_voters_that_differ_from_the_last_voters_record_are_reported_as_violation_k17(
     epoch: int, voters: tuple[int, ...], broken: list[str]
 ) -> None:
     node, model = leading(), ClusterModel()
@@ -211,7 +215,7 @@ def test_voters_that_differ_from_the_last_voters_record_break_k17(
 
 
 @pytest.mark.parametrize("kept", [0, 80])
-def test_snapshot_that_a_crash_has_torn_breaks_k14(kept: int) -> None:
+def test_snapshot_that_a_crash_has_torn_is_reported_as_violation_k14(kept: int) -> None:
     """A snapshot must be durable before it gets its final name."""
     storage, snapshot = MemoryStorage(), SnapshotId(1, 1)
     log = open_log(storage)
@@ -224,7 +228,7 @@ def test_snapshot_that_a_crash_has_torn_breaks_k14(kept: int) -> None:
     assert wrong("opened", event) == ["K14"]
 
 
-def test_log_that_begins_with_a_snapshot_that_is_gone_breaks_k14() -> None:
+def test_log_that_begins_with_a_snapshot_that_is_gone_is_reported_as_violation_k14() -> None:
     """As after a power loss before it was durable."""
     log = open_log(MemoryStorage())
     log.truncate_fully(3)
@@ -232,7 +236,7 @@ def test_log_that_begins_with_a_snapshot_that_is_gone_breaks_k14() -> None:
     assert wrong("opened", OpenEvent(1, log, expected, Chain(log), None)) == ["K14"]
 
 
-def test_decreasing_quorum_epoch_breaks_k9() -> None:
+def test_decreasing_quorum_epoch_is_reported_as_violation_k9() -> None:
     model = ClusterModel()
     model.quorum_epochs[1] = 4
     event = answered(
@@ -242,7 +246,9 @@ def test_decreasing_quorum_epoch_breaks_k9() -> None:
 
 
 @pytest.mark.parametrize(("given", "broken"), [(2, []), (None, ["K12"])])
-def test_pre_vote_persisted_as_a_vote_breaks_k12(given: int | None, broken: list[str]) -> None:
+def test_pre_vote_persisted_as_a_vote_is_reported_as_violation_k12(
+    given: int | None, broken: list[str]
+) -> None:
     model = ClusterModel()
     if given is not None:
         model.votes[1, 3] = given

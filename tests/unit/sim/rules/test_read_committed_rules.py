@@ -79,7 +79,7 @@ def test_reads_around_open_and_aborted_transactions_violate_no_invariant() -> No
     assert broken(scenario) is None
 
 
-def test_read_committed_fetch_past_the_last_stable_offset_breaks_t6() -> None:
+def test_read_committed_fetch_past_the_last_stable_offset_is_reported_as_violation_t6() -> None:
     async def scenario(s: Simulation) -> None:
         log = await begun(s)
         log.producers.transactions.first_unstable = NEVER
@@ -88,7 +88,7 @@ def test_read_committed_fetch_past_the_last_stable_offset_breaks_t6() -> None:
     assert broken(scenario) == "T6"
 
 
-def test_aborted_transaction_missing_from_the_fetch_response_breaks_t7() -> None:
+def test_aborted_transaction_missing_from_a_fetch_is_reported_as_violation_t7() -> None:
     """A consumer would treat the records of an unlisted aborted transaction as committed."""
 
     async def scenario(s: Simulation) -> None:
@@ -100,7 +100,7 @@ def test_aborted_transaction_missing_from_the_fetch_response_breaks_t7() -> None
     assert broken(scenario) == "T7"
 
 
-def test_transaction_wrongly_listed_as_aborted_breaks_t7() -> None:
+def test_transaction_wrongly_listed_as_aborted_is_reported_as_violation_t7() -> None:
     """A consumer would skip the records of a transaction that is wrongly listed as aborted."""
 
     async def scenario(s: Simulation) -> None:

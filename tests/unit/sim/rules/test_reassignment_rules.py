@@ -86,17 +86,17 @@ def test_completed_cancelled_and_ongoing_reassignments_violate_no_invariant(
     assert wrong(MOVING, new, model(1, 2, 3, 4)) == []
 
 
-def test_reassignment_completed_with_a_target_out_of_sync_breaks_c9() -> None:
+def test_reassignment_completed_with_a_target_out_of_sync_is_reported_as_violation_c9() -> None:
     assert wrong(MOVING, state((1, 2, 4), (1, 2), 1), model(1, 2, 3)) == ["C9"]
 
 
-def test_reassignment_that_leaves_no_complete_replica_breaks_c9() -> None:
+def test_reassignment_that_leaves_no_complete_replica_is_reported_as_violation_c9() -> None:
     """All targets are in the ISR, and none of them holds what is committed."""
     old = state((4, 3), (4, 3), adding=(4,), removing=(3,))
     assert wrong(old, state((4,), (4,), 1), model(3)) == ["C9"]
 
 
-def test_new_isr_member_without_all_committed_records_breaks_r9() -> None:
+def test_new_isr_member_without_all_committed_records_is_reported_as_violation_r9() -> None:
     """A new ISR member must have all committed records, unless its disk has lost them."""
     old, new = state((1, 2, 3), (1, 2)), state((1, 2, 3), (1, 2, 3), 1)
     assert wrong(old, new, model(1, 2)) == ["R9"]

@@ -145,7 +145,7 @@ def test_identical_in_sync_replicas_violate_no_invariant() -> None:
     assert world.considered() == []
 
 
-def test_committing_records_that_an_isr_member_lacks_breaks_r4_and_r6() -> None:
+def test_commit_of_records_missing_in_the_isr_is_reported_as_violations_r4_and_r6() -> None:
     world = World()
     world.log(3, batch(0), batch(1))
     assert world.moved() == ["R4", "R6"]
@@ -153,14 +153,14 @@ def test_committing_records_that_an_isr_member_lacks_breaks_r4_and_r6() -> None:
     assert world.moved() == []
 
 
-def test_isr_member_with_a_diverged_record_breaks_r4_and_r6() -> None:
+def test_isr_member_with_a_diverged_record_is_reported_as_violations_r4_and_r6() -> None:
     """A log of the right length is not enough."""
     world = World()
     world.log(3, batch(0), batch(1), batch(2, b"another"))
     assert world.moved() == ["R4", "R6"]
 
 
-def test_electable_replica_without_all_committed_records_breaks_r4() -> None:
+def test_electable_replica_without_all_committed_records_is_reported_as_violation_r4() -> None:
     world = World()
     world.expected.committed = list(world.expected.chains[1].entries)
     world.log(3, batch(0))
@@ -169,7 +169,7 @@ def test_electable_replica_without_all_committed_records_breaks_r4() -> None:
     assert world.applied() == []
 
 
-def test_electable_replica_missing_from_the_maximal_isr_breaks_r5() -> None:
+def test_electable_replica_missing_from_the_maximal_isr_is_reported_as_violation_r5() -> None:
     """While a change is in flight the larger ISR counts (KIP-497)."""
     world = World()
     world.leader.isr = world.leader.maximal_isr = (1, 2)
@@ -179,7 +179,7 @@ def test_electable_replica_missing_from_the_maximal_isr_breaks_r5() -> None:
     assert world.applied() == []
 
 
-def test_watermark_that_moves_under_min_isr_breaks_r6() -> None:
+def test_watermark_that_moves_under_min_isr_is_reported_as_violation_r6() -> None:
     """The high watermark must stand still while the ISR is too small (KAFKA-15583)."""
     world = World()
     world.record(PartitionImage(1, 0, 0, (1, 2, 3), (1,)))
@@ -187,14 +187,14 @@ def test_watermark_that_moves_under_min_isr_breaks_r6() -> None:
     assert world.moved() == ["R6"]
 
 
-def test_counting_a_fetch_offset_from_an_old_broker_epoch_breaks_r6() -> None:
+def test_counting_a_fetch_offset_from_an_old_broker_epoch_is_reported_as_violation_r6() -> None:
     world = World()
     world.expected.losses[3] = Loss(3, 2)
     world.leader.progress[3].broker_epoch = 5
     assert world.moved() == ["R6"]
 
 
-def test_counting_records_that_a_restarted_follower_has_lost_breaks_r6_and_r9() -> None:
+def test_counting_records_lost_by_a_follower_is_reported_as_violations_r6_and_r9() -> None:
     """The running process has fetched, so its leader could know what it lacks."""
     world = World()
     world.log(3, batch(0), batch(1))
@@ -208,7 +208,7 @@ def test_counting_records_that_a_restarted_follower_has_lost_breaks_r6_and_r9() 
     assert (world.moved(), world.considered(1, 2, 3)) == (["R6"], ["R9"])
 
 
-def test_joining_the_isr_below_the_epoch_start_offset_breaks_r9() -> None:
+def test_joining_the_isr_below_the_epoch_start_offset_is_reported_as_violation_r9() -> None:
     """The start of the epoch counts where the watermark still lags behind it (KAFKA-7128)."""
     world = World()
     world.record(PartitionImage(1, 0, 0, (1, 2, 3), (1, 2)))
@@ -226,20 +226,24 @@ def test_joining_the_isr_below_the_epoch_start_offset_breaks_r9() -> None:
     assert world.considered(1, 2, 3) == ["R9"]
 
 
-def test_removing_an_idle_caught_up_follower_from_the_isr_breaks_r10() -> None:
+def test_removing_an_idle_caught_up_follower_from_the_isr_is_reported_as_violation_r10() -> (
+    None
+):
     """A follower at the log end is in sync, however long the log is idle (KAFKA-7152)."""
     world = World()
     assert world.considered(1, 2, now_ms=60_000) == ["R10"]
 
 
-def test_isr_shrink_before_the_max_lag_time_breaks_r10() -> None:
+def test_isr_shrink_before_the_max_lag_time_is_reported_as_violation_r10() -> None:
     world = World()
     world.leader.progress[3].log_end_offset = 2
     assert world.considered(1, 2, now_ms=LAG_MAX_MS) == ["R10"]
     assert world.considered(1, 2, now_ms=LAG_MAX_MS + 1) == []
 
 
-def test_follower_kept_in_the_isr_beyond_the_max_lag_time_breaks_r10() -> None:
+def test_follower_kept_in_the_isr_beyond_the_max_lag_time_is_reported_as_violation_r10() -> (
+    None
+):
     """A follower that fetches but does not catch up in time must leave the ISR (KIP-16)."""
     world = World()
     world.expected.chains[3].truncate(2)
@@ -251,14 +255,14 @@ def test_follower_kept_in_the_isr_beyond_the_max_lag_time_breaks_r10() -> None:
     assert world.considered(now_ms=LAG_MAX_MS + 1) == []
 
 
-def test_isr_change_without_the_controller_breaks_r10() -> None:
+def test_isr_change_without_the_controller_is_reported_as_violation_r10() -> None:
     """A leader that cannot reach the controller keeps its ISR."""
     world = World()
     world.leader.isr = (1, 2)
     assert world.considered() == ["R10"]
 
 
-def test_acks_all_written_under_min_isr_breaks_r12() -> None:
+def test_acks_all_written_under_min_isr_is_reported_as_violation_r12() -> None:
     """It is refused before it is written; acks=1 is not."""
     world = World()
     world.leader.isr = (1,)
@@ -266,7 +270,7 @@ def test_acks_all_written_under_min_isr_breaks_r12() -> None:
     assert wrong("produced", ProduceEvent(1, world.leader, 1)) == []
 
 
-def test_replicated_records_that_the_leader_lacks_break_r17() -> None:
+def test_replicated_records_that_the_leader_lacks_are_reported_as_violation_r17() -> None:
     """A follower must discard a fetch response for an earlier epoch or offset."""
     world = World()
     chain = world.log(2, batch(0), batch(1), batch(2, b"late"))

@@ -186,7 +186,9 @@ def test_normal_share_group_lifecycle_violates_no_invariant() -> None:
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
-def test_redelivery_of_an_accepted_or_rejected_record_breaks_g11(kind: int) -> None:
+def test_redelivery_of_an_accepted_or_rejected_record_is_reported_as_violation_g11(
+    kind: int,
+) -> None:
     cell = ShareCell()
     cell.give("a", 0, 1)
     cell.say("a", 0, kind)
@@ -195,7 +197,9 @@ def test_redelivery_of_an_accepted_or_rejected_record_breaks_g11(kind: int) -> N
     assert cell.wrong == ["G11"]
 
 
-def test_redelivery_of_a_record_persisted_as_acknowledged_breaks_g11() -> None:
+def test_redelivery_of_a_record_persisted_as_acknowledged_is_reported_as_violation_g11() -> (
+    None
+):
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.fold(ShareUpdate(KEY, cell.change(StateBatch(0, 0, 2, 1))))
@@ -229,7 +233,7 @@ def test_redelivery_is_not_checked_for_a_deposed_leader_or_after_a_permitted_los
     assert cell.wrong == []
 
 
-def test_record_acquired_by_two_members_breaks_g12() -> None:
+def test_record_acquired_by_two_members_is_reported_as_violation_g12() -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.now_ms += LOCK_MS - 1
@@ -280,7 +284,7 @@ def test_locks_are_not_checked_for_groups_without_instrumented_members() -> None
     assert cell.wrong == []
 
 
-def test_record_still_acquired_after_its_session_closes_breaks_g12() -> None:
+def test_record_still_acquired_after_its_session_closes_is_reported_as_violation_g12() -> None:
     """Others would have to wait for its lock."""
     cell = ShareCell()
     cell.give("a", 0, 0)
@@ -288,7 +292,9 @@ def test_record_still_acquired_after_its_session_closes_breaks_g12() -> None:
     assert cell.wrong == ["G12"]
 
 
-def test_delivery_count_not_incremented_or_over_the_limit_breaks_g13() -> None:
+def test_delivery_count_not_incremented_or_over_the_limit_is_reported_as_violation_g13() -> (
+    None
+):
     cell = ShareCell()
     cell.fold(ShareUpdate(KEY, cell.change(StateBatch(0, 0, 0, 1))))
     cell.give("a", 0, 0)
@@ -311,7 +317,7 @@ def test_group_may_have_a_higher_delivery_limit(count: int, wrong: list[str]) ->
 
 
 @pytest.mark.parametrize("kind", [ACCEPT, REJECT])
-def test_unpersisted_acknowledgement_breaks_g14(kind: int) -> None:
+def test_unpersisted_acknowledgement_is_reported_as_violation_g14(kind: int) -> None:
     """The next leader would not know of it."""
     cell = ShareCell()
     cell.give("a", 0, 1)
@@ -331,7 +337,9 @@ def test_unpersisted_acknowledgement_breaks_g14(kind: int) -> None:
     ],
     ids=["leader epoch", "start offset", "state epoch", "what was done"],
 )
-def test_regressing_share_partition_state_breaks_g14(record: ShareRecord) -> None:
+def test_regressing_share_partition_state_is_reported_as_violation_g14(
+    record: ShareRecord,
+) -> None:
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))

@@ -107,27 +107,27 @@ def test_valid_transaction_state_transitions_violate_no_invariant() -> None:
     ],
     ids=str,
 )
-def test_invalid_transaction_state_transition_breaks_t1(
+def test_invalid_transaction_state_transition_is_reported_as_violation_t1(
     before: TransactionMetadata | None, after: TransactionMetadata | None
 ) -> None:
     assert wrong(before, after) == ["T1"]
 
 
-def test_commit_without_an_end_txn_request_breaks_t2() -> None:
+def test_commit_without_an_end_txn_request_is_reported_as_violation_t2() -> None:
     assert wrong(at(S.ONGOING), at(S.PREPARE_COMMIT), asked=False) == ["T2"]
 
 
-def test_decreasing_producer_epoch_breaks_t9() -> None:
+def test_decreasing_producer_epoch_is_reported_as_violation_t9() -> None:
     """A producer epoch must not fall, or a fenced producer would own the id again."""
     assert wrong(at(S.COMPLETE_ABORT, 4), at(S.EMPTY, 3)) == ["T9"]
 
 
-def test_skipped_producer_epoch_breaks_t9() -> None:
+def test_skipped_producer_epoch_is_reported_as_violation_t9() -> None:
     """Skipping epochs can exhaust them (KAFKA-9666)."""
     assert wrong(at(S.COMPLETE_ABORT, 4), at(S.EMPTY, 6)) == ["T9"]
 
 
-def test_coordinator_abort_without_an_epoch_bump_breaks_t11() -> None:
+def test_coordinator_abort_without_an_epoch_bump_is_reported_as_violation_t11() -> None:
     """The producer would not be fenced, and would keep writing."""
     assert wrong(at(S.ONGOING), at(S.PREPARE_ABORT), asked=False) == ["T11"]
     assert wrong(at(S.ONGOING), at(S.PREPARE_ABORT, 4), asked=False) == []
@@ -151,7 +151,9 @@ def test_normally_committed_transaction_violates_no_invariant() -> None:
 
 
 @pytest.mark.parametrize("what", ["nothing", "the opposite"])
-def test_marker_without_a_matching_coordinator_decision_breaks_t2(what: str) -> None:
+def test_marker_without_a_matching_coordinator_decision_is_reported_as_violation_t2(
+    what: str,
+) -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))
         written(s, batch())
@@ -162,7 +164,7 @@ def test_marker_without_a_matching_coordinator_decision_breaks_t2(what: str) -> 
     assert broken(scenario) == "T2"
 
 
-def test_marker_in_a_partition_outside_the_transaction_breaks_t4() -> None:
+def test_marker_in_a_partition_outside_the_transaction_is_reported_as_violation_t4() -> None:
     async def scenario(s: Simulation) -> None:
         decided(s, TopicPartition("t", 7))
         written(s, marker())
@@ -171,7 +173,9 @@ def test_marker_in_a_partition_outside_the_transaction_breaks_t4() -> None:
 
 
 @pytest.mark.parametrize("last", ["data", "the opposite", "nothing"])
-def test_completed_transaction_with_a_missing_marker_breaks_t3(last: str) -> None:
+def test_completed_transaction_with_a_missing_marker_is_reported_as_violation_t3(
+    last: str,
+) -> None:
     async def scenario(s: Simulation) -> None:
         known(s, at(S.ONGOING, 3, PLACE))
         made = decided(s)
@@ -189,7 +193,7 @@ def test_completed_transaction_with_a_missing_marker_breaks_t3(last: str) -> Non
 
 
 @pytest.mark.parametrize("case", ["elsewhere", "fenced", "complete", "marked"])
-def test_a_batch_outside_its_transaction_breaks_t5(case: str) -> None:
+def test_batch_outside_its_transaction_is_reported_as_violation_t5(case: str) -> None:
     """It would start a hanging transaction."""
 
     async def scenario(s: Simulation) -> None:
@@ -219,7 +223,7 @@ def test_batch_after_a_lost_unreplicated_marker_violates_no_invariant() -> None:
     assert broken(scenario) is None
 
 
-def test_a_marker_of_a_former_coordinator_breaks_t8() -> None:
+def test_marker_of_a_former_coordinator_is_reported_as_violation_t8() -> None:
     """It was on its way while another one took over."""
 
     async def scenario(s: Simulation) -> None:
@@ -230,7 +234,7 @@ def test_a_marker_of_a_former_coordinator_breaks_t8() -> None:
     assert broken(scenario) == "T8"
 
 
-def test_returning_an_uncommitted_producer_id_and_epoch_breaks_t10() -> None:
+def test_returning_an_uncommitted_producer_id_and_epoch_is_reported_as_violation_t10() -> None:
     async def scenario(s: Simulation) -> None:
         request = SimpleNamespace(transactional_id="shop")
         response = {"error_code": 0, "producer_id": 1, "producer_epoch": 3}

@@ -48,7 +48,7 @@ def wrong(
     return [name for name, rule in REGISTERED["upkept"] if rule(event) is not None]
 
 
-def test_segment_deleted_before_its_retention_limit_breaks_s5() -> None:
+def test_segment_deleted_before_its_retention_limit_is_reported_as_violation_s5() -> None:
     assert wrong(log_start=0, retention_ms=50, now_ms=10) == []
     assert wrong(log_start=1, retention_ms=50, now_ms=10) == ["S5"]
     assert wrong(log_start=1, retention_ms=50, now_ms=51) == []
@@ -56,14 +56,14 @@ def test_segment_deleted_before_its_retention_limit_breaks_s5() -> None:
     assert wrong(log_start=1, retention_bytes=20, size=20) == []
 
 
-def test_producer_state_expired_too_early_breaks_p8() -> None:
+def test_producer_state_expired_too_early_is_reported_as_violation_p8() -> None:
     """It may write again soon, or has a transaction to end."""
     assert wrong(forgotten=True, now_ms=99) == ["P8"]
     assert wrong(forgotten=True, now_ms=100) == []
     assert wrong(forgotten=True, now_ms=100, is_open=1) == ["P8"]
 
 
-def test_transactional_id_expired_too_early_breaks_t14() -> None:
+def test_transactional_id_expired_too_early_is_reported_as_violation_t14() -> None:
     model = ClusterModel()
     config = SimpleNamespace(transactional_id_expiration_ms=100)
     model.image = cast("Any", SimpleNamespace(broker_config=lambda: config))

@@ -126,7 +126,9 @@ def test_ordered_responses_pass_however_the_bytes_are_split(
 
 @settings(phases=(Phase.generate,))  # it runs once to fail, and needs no smallest example
 @given(cuts=CUTS, order=st.permutations(range(5)))
-def test_response_out_of_order_breaks_w1(cuts: tuple[int, ...], order: list[int]) -> None:
+def test_response_out_of_order_is_reported_as_violation_w1(
+    cuts: tuple[int, ...], order: list[int]
+) -> None:
     requests = b"".join(produce(number, -1) for number in range(5))
     answers = b"".join(produced(number) for number in order)
     wrong = [
@@ -137,18 +139,18 @@ def test_response_out_of_order_breaks_w1(cuts: tuple[int, ...], order: list[int]
     assert violations(requests, answers, cuts) == wrong
 
 
-def test_response_without_a_request_breaks_w1() -> None:
+def test_response_without_a_request_is_reported_as_violation_w1() -> None:
     found = violations(metadata(1), described(1) + described(1))
     assert found == ["W1 connection 3: a response with correlation id 1, but nothing is next"]
 
 
-def test_skipped_response_breaks_w1() -> None:
+def test_skipped_response_is_reported_as_violation_w1() -> None:
     found = violations(metadata(1) + metadata(2), described(2))
     assert found == ["W1 connection 3: a response with correlation id 2, but 1 is next"]
 
 
 @pytest.mark.parametrize("version", PRODUCE_VERSIONS)
-def test_response_to_a_produce_with_acks_0_breaks_w1(version: int) -> None:
+def test_response_to_a_produce_with_acks_0_is_reported_as_violation_w1(version: int) -> None:
     requests = (
         produce(1, 0, version)
         + produce(2, 1, version)
@@ -187,7 +189,9 @@ def test_connection_with_an_invalid_request_frame_is_not_checked(length: int) ->
 
 
 @pytest.mark.parametrize("length", [-4, 0, 3])
-def test_response_frame_too_short_for_a_correlation_id_breaks_w1(length: int) -> None:
+def test_response_frame_too_short_for_a_correlation_id_is_reported_as_violation_w1(
+    length: int,
+) -> None:
     junk = length.to_bytes(4, signed=True) + bytes(40)
     wanted = f"W1 connection 3: a response is not a valid frame: a frame of {length} bytes"
     assert violations(metadata(1), junk) == [wanted]
