@@ -136,7 +136,7 @@ def test_suggested_fix_uses_the_setting_name_of_the_client_library(
     )
 
 
-def test_running_process_is_not_accused_of_an_early_commit() -> None:
+def test_loss_without_a_process_exit_is_not_blamed_on_an_early_commit() -> None:
     """An early commit loses a record only if the process ends afterwards."""
     refused = RunStep(2, "refused", ("order-2",), text="INVALID_RECORD", number=7)
     steps = [RECEIVED, refused, COMMITTED]

@@ -118,7 +118,7 @@ def test_loss_is_blamed_on_an_unchecked_send_error() -> None:
 
 
 @pytest.mark.parametrize(("commits", "anomaly"), [([COMMITTED], "lost"), ([], "stuck")])
-def test_parked_record_counts_as_lost_only_once_it_is_committed(
+def test_record_set_aside_for_retry_counts_as_lost_only_once_it_is_committed(
     commits: list[tuple[StepKind, object]], anomaly: str
 ) -> None:
     """Otherwise the next process receives it again."""
@@ -128,7 +128,7 @@ def test_parked_record_counts_as_lost_only_once_it_is_committed(
     assert causes(run) == [(anomaly, "order-1", AnomalyCause.SET_ASIDE)]
 
 
-def test_record_without_a_commit_is_stuck() -> None:
+def test_unprocessed_uncommitted_record_is_reported_as_stuck() -> None:
     """It is not lost: a new process would receive it."""
     run = ApplicationRun(
         steps(RECEIVED), INPUTS, {"order-2": [RESULT]}, usage=KafkaUsage(commits=1)
@@ -177,7 +177,7 @@ KILLED, SIGNALLED = ("killed", None), ("signalled", None)
         ([KILLED], [], AnomalyCause.FROM_BEGINNING),
     ],
 )
-def test_avoidable_repetition_is_not_blamed_on_a_kill(
+def test_avoidable_duplicate_is_not_blamed_on_a_process_kill(
     end: list[tuple[StepKind, object]], commits: list[int], cause: AnomalyCause
 ) -> None:
     """Each cause is shown once, so the repeats after a kill would hide those of a mistake."""
@@ -218,7 +218,7 @@ def test_results_stored_out_of_send_order_are_reported_as_reordered(
     assert [each.record for each in find_anomalies(run)] == found
 
 
-def test_what_happens_without_faults_is_no_anomaly() -> None:
+def test_behavior_also_seen_without_faults_is_not_reported_as_an_anomaly() -> None:
     """An application may filter records, or write several results for one."""
     outputs = {"order-2": [RESULT, OTHER]}
     run = ApplicationRun([], INPUTS, outputs, expected={"order-1": 0, "order-2": 2})

@@ -34,7 +34,7 @@ def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
     return derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], runs)
 
 
-def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> None:
+def test_aggregate_rows_without_an_id_are_compared_unless_reported_as_ignored() -> None:
     """A header that the command prints from the start is no result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]
@@ -48,7 +48,7 @@ def test_totals_among_results_with_ids_are_compared_or_said_to_be_ignored() -> N
     assert remark not in baseline(rows, rows, results="cat", compare="all").remarks
 
 
-def test_baseline_reports_how_many_records_have_a_result() -> None:
+def test_fault_free_run_reports_how_many_records_have_a_result() -> None:
     """A filter drops some records in each run, and another record may have two results."""
     few = run([*list(INPUTS)[:5], "order-0"])
     found = baseline(few, few)
@@ -92,7 +92,7 @@ def test_uncheckable_program_is_refused_with_the_reason(
 
 
 @pytest.mark.parametrize("word", ["order", "item"])
-def test_times_and_uuids_are_ignored(word: str) -> None:
+def test_timestamps_and_uuids_are_ignored_when_results_are_compared(word: str) -> None:
     """With ids and without; other values still count."""
 
     def of_day(day: int, cents: int = 5) -> ObservedRun:
@@ -121,13 +121,13 @@ def test_values_that_cannot_be_decoded_never_pass_as_checked() -> None:
         assert "bytes are not compared" in baseline(*runs, ignore=("bytes",)).remarks[0]
 
 
-def test_baseline_runs_with_very_different_result_counts_are_refused() -> None:
+def test_fault_free_runs_with_very_different_result_counts_are_refused() -> None:
     """Otherwise the check would judge only the records on which they agree."""
     with pytest.raises(CheckImpossible, match="different numbers of results, 50 and 30"):
         baseline(run(INPUTS), run(list(INPUTS)[:30]))
 
 
-def test_raw_bytes_that_hide_some_ids_are_compared_as_a_whole() -> None:
+def test_undecodable_results_with_unreadable_ids_are_compared_by_their_whole_value() -> None:
     """The byte behind an id is a letter in half of the results."""
     plain = run(f"\x0e{name}{'x' if n % 2 else '!'}" for n, name in enumerate(INPUTS))
     binary = replace(plain, results=[replace(r, undecoded=NO_SCHEMA) for r in plain.results])
@@ -146,7 +146,7 @@ def test_raw_bytes_that_hide_some_ids_are_compared_as_a_whole() -> None:
         ('ERROR relation "orders" does not exist', False),
     ],
 )
-def test_input_is_blamed_only_for_an_error_about_it(
+def test_input_option_is_suggested_only_if_the_programs_error_concerns_its_input(
     errors: int, options: dict[str, Any], line: str, is_of_input: bool
 ) -> None:
     """Other records would not help a program whose database is missing."""

@@ -97,7 +97,9 @@ def test_replay_command_is_shell_quoted_and_omits_pyproject_options() -> None:
         ({"program": None, "application": "a:b", "env": "A={via:1}"}, "needs a real process"),
     ],
 )
-def test_wrong_sink_or_request_is_refused(given: dict[str, object], complaint: str) -> None:
+def test_invalid_sink_or_request_option_is_rejected(
+    given: dict[str, object], complaint: str
+) -> None:
     with pytest.raises(ValueError, match=complaint):
         read_options(None, {"program": ["worker"], **given})
 

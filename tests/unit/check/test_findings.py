@@ -15,7 +15,9 @@ def found(seed: int, anomaly: str, record: str, *story: str, records: int = 1) -
     return Finding(anomaly, record, seed, story, cause, ["one", "another"], records)
 
 
-def test_same_cause_is_one_finding_with_the_shortest_story() -> None:
+def test_anomalies_with_the_same_cause_merge_into_one_finding_with_the_shortest_example() -> (
+    None
+):
     """The worst anomaly comes first, however few records have it."""
     first = found(7, "lost", "order-1", "a", "b", records=2)
     repeated = found(7, "duplicated", "order-3", "c", records=9)
@@ -28,7 +30,7 @@ def test_same_cause_is_one_finding_with_the_shortest_story() -> None:
     assert findings_summary(merged) == ("3 records lost in 2 runs, 9 records repeated in 1 run")
 
 
-def test_text_names_cause_cures_and_the_command_that_repeats_the_run() -> None:
+def test_finding_text_gives_the_cause_the_fixes_and_the_replay_command() -> None:
     """The seed is that of the story."""
     (finding,) = merge_findings([found(7, "stuck", "order-1", "a", "b")])
     assert finding_text(finding, "check 'my app' --seed 7").splitlines() == [

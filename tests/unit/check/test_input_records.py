@@ -50,7 +50,7 @@ def test_template_fills_value_key_and_headers() -> None:
     assert {each.key for each in records(key="")} == {None}
 
 
-def test_each_topic_has_its_template() -> None:
+def test_each_input_topic_can_have_its_own_record_template() -> None:
     """A template without a topic is for the other topics."""
     found = records(
         topic=["orders", "payments"], input=["payments=paid {id}", "{id}"], records=2
@@ -175,7 +175,7 @@ def test_rpk_and_kcat_dumps_are_read_as_records(tmp_path: Path, fields: str) -> 
 
 
 @pytest.mark.parametrize("spelling", [str, str.upper, lambda text: text.replace("-", "")])
-def test_uuid_identifies_its_record(spelling):
+def test_generated_uuid_maps_back_to_its_input_record(spelling):
     options = CheckOptions(input=("{uuid}",))
     record = build_input(options, input_sources(options), {"orders": 1}).records[6]
     text = f"{spelling(record.value.decode())}|00000000-0000-4000-8000-000000000000"
@@ -186,7 +186,9 @@ def test_uuid_identifies_its_record(spelling):
     "line",
     ["[INFO] a, b,", "[2024-05-01 10:00] [main] a,", "{" + PLACE + ', "timestamp": 5}'],
 )
-def test_lines_that_only_resemble_json_or_a_dump_are_values(tmp_path: Path, line: str) -> None:
+def test_lines_that_only_resemble_json_or_a_dump_are_read_as_plain_values(
+    tmp_path: Path, line: str
+) -> None:
     (tmp_path / "in").write_text(f"{line}\n" * 2)
     values = [record.value for record in records(folder=tmp_path, input="@in")]
     assert values == [line.encode()] * 2

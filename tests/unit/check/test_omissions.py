@@ -95,7 +95,7 @@ def changed(value):
     damage=st.sampled_from(["change", "remove", "double"]),
     data=st.data(),
 )
-def test_damaged_value_gives_a_finding_or_a_remark_with_its_field(
+def test_corrupted_result_field_is_named_in_a_finding_or_a_remark(
     columns, ids, is_reversed, place, copies, damage, data
 ):
     # Without ids, the check refuses a program whose rows depend on the order of the input.
@@ -121,13 +121,15 @@ def test_damaged_value_gives_a_finding_or_a_remark_with_its_field(
         (NUMBERS, {"amount": "sequence", "serial": "sequence"}),
     ],
 )
-def test_consecutive_amounts_are_compared_if_another_order_rules_out_a_sequence(order, ignored):
+def test_consecutive_amounts_are_compared_if_reordering_shows_they_are_no_counter(
+    order, ignored
+):
     baseline = baseline_for(["amount", "serial", "price", "tries"], order=order)
     assert baseline.ignored == ignored
     assert baseline.remarks[0].endswith(f"[{ignored['serial']}]")
 
 
-def test_counter_that_skips_values_and_ends_too_high_has_counted_twice():
+def test_counter_that_skips_values_and_ends_too_high_is_reported_as_double_counting():
     def counter(values):
         return observed({"shop": "north", "count": value} for value in values)
 
@@ -139,14 +141,14 @@ def test_counter_that_skips_values_and_ends_too_high_has_counted_twice():
 
 
 @pytest.mark.parametrize("ids", IDS)
-def test_episodes_share_a_run_only_if_each_result_has_one_id(ids):
+def test_fault_scenarios_share_a_run_only_if_each_result_names_one_input_record(ids):
     first = observed(rows_of(["price"], ids, NUMBERS, 0))
     assert can_combine_episodes_in_one_run(baseline_for(["price"], ids), first) == (
         ids == "each"
     )
 
 
-def test_baseline_is_extended_only_up_to_the_first_record_on_which_runs_disagree():
+def test_expected_results_end_at_the_first_record_on_which_fault_free_runs_disagree():
     longer = range(1, 15)
     rows = rows_of(["price"], "each", longer, 0)
     runs = [observed(rows, longer), observed(rows[:11] + rows[12:], longer)]

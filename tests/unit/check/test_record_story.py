@@ -22,7 +22,7 @@ def story(steps: list[RunStep], results: int = 0, *, sees_calls: bool = True) ->
     return record_story(run, anomaly, "worker")
 
 
-def test_story_of_a_lost_record_lists_only_its_relevant_events() -> None:
+def test_event_history_of_a_lost_record_lists_only_its_relevant_events() -> None:
     """The story ends when the next process reads behind the record."""
     steps = [
         RunStep(1.0, "started"),
@@ -47,7 +47,7 @@ def test_story_of_a_lost_record_lists_only_its_relevant_events() -> None:
     ]
 
 
-def test_long_story_is_cut_in_the_middle() -> None:
+def test_long_event_history_is_cut_in_the_middle() -> None:
     """It says how many events are missing."""
     steps = [RunStep(at, "received", ("order-37",), ORDER) for at in range(40)]
     lines = story(steps, results=2)
@@ -60,7 +60,9 @@ def test_long_story_is_cut_in_the_middle() -> None:
 
 @pytest.mark.parametrize("sees_calls", [False, True])
 @pytest.mark.parametrize("deliveries", [1, 40])
-def test_story_shows_a_fault_that_hit_another_record(deliveries: int, sees_calls: bool) -> None:
+def test_event_history_of_a_record_shows_a_fault_that_hit_another_record(
+    deliveries: int, sees_calls: bool
+) -> None:
     """The fault also stays when a long story is cut."""
     steps = [RunStep(at, "received", ("order-37",), ORDER) for at in range(deliveries)]
     refusal = RunStep(deliveries / 2, "refused", ("order-36",), text="INVALID_RECORD", number=1)

@@ -127,7 +127,7 @@ def in_topics(usage: KafkaUsage | None = None, **topics: str) -> ObservedRun:
 
 
 @pytest.mark.parametrize("name", ["declined", "failed", "errors", "dlq", "retry"])
-def test_name_of_a_topic_changes_no_verdict(name: str) -> None:
+def test_verdict_does_not_depend_on_the_names_of_the_topics(name: str) -> None:
     """The topic is an outcome, a step on the way, or a place for records after a fault."""
     outcomes = in_topics(invoices="01", **{name: "23"})
     assert judged(in_topics(invoices="01", **{name: "2"}), outcomes) == [
@@ -143,7 +143,7 @@ def test_name_of_a_topic_changes_no_verdict(name: str) -> None:
     assert judged(diverted, calm, dead_letters=(name,)) == []
 
 
-def test_dead_letter_excuses_only_its_own_record() -> None:
+def test_dead_letter_exempts_only_its_own_record_from_being_reported_as_lost() -> None:
     """This holds with ids and without."""
     calm, faulty = in_topics(invoices="0123"), in_topics(invoices="01", dlq="2")
     assert judged(faulty, calm, dead_letters=("dlq",)) == [
@@ -154,7 +154,7 @@ def test_dead_letter_excuses_only_its_own_record() -> None:
     assert [each[0] for each in judged(faulty, calm, **options)] == ["different"]
 
 
-def test_usual_dead_letters_and_repeats_hide_no_wrong_value() -> None:
+def test_expected_dead_letters_and_duplicates_do_not_hide_a_wrong_value() -> None:
     """The run has the dead letter that each run has, one repeat, and a total that began again."""
 
     def totals(*pairs: tuple[int, int]) -> ObservedRun:
@@ -177,19 +177,19 @@ def test_run_waits_only_for_records_without_a_result_or_a_dead_letter() -> None:
     ) == ["order-3"]
 
 
-def test_record_with_only_some_of_its_results_is_lost() -> None:
+def test_record_with_only_some_of_its_results_is_reported_as_lost() -> None:
     findings = judged(in_topics(invoices="0011223"), in_topics(invoices="00112233"))
     assert [finding[:2] for finding in findings] == [("lost", "order-3")]
 
 
-def test_topic_that_is_read_back_is_judged_if_records_end_there() -> None:
+def test_loss_is_detected_in_an_output_topic_that_the_program_also_consumes() -> None:
     """The program reads its own invoices, and writes only some orders to another topic."""
     calm = in_topics(KafkaUsage(fetched=["invoices"]), invoices="0123", audit="0")
     findings = judged(in_topics(invoices="012", audit="0"), calm)
     assert [finding[:2] for finding in findings] == [("lost", "order-3")]
 
 
-def test_only_accepted_requests_are_judged() -> None:
+def test_only_accepted_http_requests_are_expected_to_have_results() -> None:
     """A request that failed has no result, and the totals behind it are lower."""
 
     def served(accepted: str, totals: str) -> ObservedRun:

@@ -17,7 +17,7 @@ from tests.support.recorded_checks import CHECKS, options_of, recorded_runs
 
 
 @pytest.mark.parametrize("name", CHECKS)
-def test_recorded_run_gets_its_known_verdict(name: str) -> None:
+def test_recorded_run_gets_its_expected_verdict(name: str) -> None:
     """The run without faults has no finding, and each story shows what happened."""
     check, (calm, faulty) = CHECKS[name], recorded_runs(name)
     baseline = derive_baseline(options_of(name), ["orders"], [calm])
@@ -33,7 +33,9 @@ def test_recorded_run_gets_its_known_verdict(name: str) -> None:
     ("name", "kind"),
     [("commit-first", "committed"), ("commit-last", "sent"), ("total-in-memory", None)],
 )
-def test_finding_has_the_time_of_its_fatal_step(name: str, kind: str | None) -> None:
+def test_finding_reports_the_time_of_the_event_that_caused_it(
+    name: str, kind: str | None
+) -> None:
     """That is the commit for a loss, and the copy for a repeat. A wrong total has no such step."""
     calm, faulty = recorded_runs(name)
     baseline = derive_baseline(options_of(name), ["orders"], [calm])
@@ -42,7 +44,7 @@ def test_finding_has_the_time_of_its_fatal_step(name: str, kind: str | None) -> 
     assert kind in kinds if kind else finding.fatal_s is None
 
 
-def test_record_counts_as_detoured_only_if_others_bypass_the_retry_topic() -> None:
+def test_record_counts_as_retried_only_if_other_records_bypass_the_retry_topic() -> None:
     """If all records go through a second topic, every fault meets the consumer of that topic."""
     calm, _ = recorded_runs("retry-topic")
     assert not derive_baseline(options_of("retry-topic"), ["orders"], [calm]).detours
@@ -61,7 +63,9 @@ def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> No
 
 
 @pytest.mark.parametrize("is_parallel", [False, True])
-def test_order_is_judged_only_if_the_program_keeps_it_without_faults(is_parallel: bool) -> None:
+def test_reordering_is_reported_only_if_the_program_keeps_order_without_faults(
+    is_parallel: bool,
+) -> None:
     """A program that handles records in parallel has no order that a retry could break."""
     calm, _ = recorded_runs("commit-last")
     places = [each.position for each in calm.results]
@@ -125,7 +129,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
         ("a|10 starts|1", "a|10 starts|1", "a|10 starts|2", None),
     ],
 )
-def test_total_without_an_id_must_match_the_baseline(
+def test_aggregate_result_must_match_that_of_the_fault_free_run(
     place: str, first: str, second: str, faulty: str, cause: str | None
 ) -> None:
     """Each record has its one result, so only the total shows that it was processed twice."""
@@ -133,18 +137,20 @@ def test_total_without_an_id_must_match_the_baseline(
     assert causes_of_rows(place, first, second, faulty) == expected
 
 
-def test_total_that_is_spread_over_two_minutes_is_not_wrong() -> None:
+def test_aggregate_split_over_two_time_windows_is_not_reported_as_wrong() -> None:
     """The runs without faults are short enough for one row."""
     assert not causes_of_rows(COMMAND, "12:00|10", "12:00|10", "12:00|9 12:01|1")
 
 
 @pytest.mark.parametrize("options", [{"compare": "ids"}, {"ignore": ("2",)}])
-def test_options_leave_a_total_without_an_id_out(options: dict[str, Any]) -> None:
+def test_options_can_exclude_aggregates_without_a_record_id_from_the_comparison(
+    options: dict[str, Any],
+) -> None:
     """`--compare ids` judges only results with ids."""
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11", **options)
 
 
-def test_total_without_an_id_may_differ_if_the_run_has_extra_input() -> None:
+def test_aggregate_result_may_differ_if_the_run_has_extra_input() -> None:
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11 order-11")
 
 
@@ -159,7 +165,9 @@ def test_total_without_an_id_may_differ_if_the_run_has_extra_input() -> None:
         ("fault", AnomalyCause.SENT_AGAIN, True),  # the producer is idempotent
     ],
 )
-def test_fault_that_took_place_decides_whether_a_repeat_is_avoidable(kind, cause, is_avoidable):
+def test_duplicate_is_classified_as_avoidable_by_the_kind_of_fault_that_occurred(
+    kind, cause, is_avoidable
+):
     calm, faulty = recorded_runs("commit-last")
     steps = [step for step in faulty.steps if step.kind != "started"]
     faulty.steps = [

@@ -20,7 +20,7 @@ def verdict(*findings: Finding, at_least_once: bool = False) -> Verdict:
     return build_verdict(options, "The basis", runs, ["a remark"], {"SIGTERM": "a reason"})
 
 
-def test_verdict_starts_with_the_baseline_and_ends_with_the_coverage() -> None:
+def test_report_starts_with_the_fault_free_run_and_ends_with_the_fault_coverage() -> None:
     assert verdict().text().splitlines() == [
         "The basis",
         "2 runs in 0 s: nothing lost, nothing repeated",
@@ -34,7 +34,9 @@ def test_verdict_starts_with_the_baseline_and_ends_with_the_coverage() -> None:
     ("anomaly", "cause"),
     [("duplicated", AnomalyCause.COMMIT_LATE), ("different", AnomalyCause.COUNTED_TWICE)],
 )
-def test_at_least_once_accepts_repeats_and_says_so(anomaly: str, cause: AnomalyCause) -> None:
+def test_at_least_once_check_passes_with_duplicates_and_mentions_them(
+    anomaly: str, cause: AnomalyCause
+) -> None:
     """It never says that nothing was repeated, and it accepts no loss."""
     repeat = Finding(anomaly, "order-1", 0, [], cause, cause.cures)
     assert len(verdict(repeat).findings) == 1
@@ -53,7 +55,7 @@ def test_at_least_once_accepts_no_anomaly_other_than_duplicates(anomaly: str) ->
     assert len(verdict(finding, at_least_once=True).findings) == 1
 
 
-def test_output_of_a_finding_is_masked_and_not_in_the_json() -> None:
+def test_program_output_in_a_finding_is_masked_and_omitted_from_json() -> None:
     """Only the page of `--report` shows it."""
     output = ["connected to postgresql://app:hunter2@db/shop"]
     found = verdict(Finding("lost", "order-1", 0, [], "why", [], fatal_s=1.0, output=output))
@@ -69,7 +71,7 @@ def test_finding_json_uses_the_same_kind_names_as_bench(anomaly: str, kind: str)
 
 
 @pytest.mark.parametrize(("repeats", "failing"), [("none", 2), ("unavoidable", 1), ("any", 0)])
-def test_only_an_avoidable_repeat_gets_a_story(repeats, failing):
+def test_only_an_avoidable_duplicate_is_reported_with_its_event_history(repeats, failing):
     findings = [
         Finding("duplicated", "order-1", 0, ["a bug"], AnomalyCause.REBALANCED, []),
         Finding(
@@ -89,7 +91,7 @@ def test_only_an_avoidable_repeat_gets_a_story(repeats, failing):
     assert "bad luck" not in judged.text()
 
 
-def test_finding_is_named_after_the_episode_with_the_fewest_faults():
+def test_finding_is_named_after_the_scenario_with_the_fewest_faults():
     episodes = {"error-middle+rebalance": ["a 503", "a rebalance"], "error-middle": ["a 503"]}
     trials = [
         JudgedRun(

@@ -41,7 +41,7 @@ def test_markup_in_user_text_is_escaped_in_junit_and_html_reports(tmp_path: Path
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]
 
 
-def test_check_without_a_verdict_is_an_error(tmp_path: Path) -> None:
+def test_inconclusive_check_is_an_error_in_the_junit_report(tmp_path: Path) -> None:
     """The files have the reason and the program's output."""
     write_files(options_in(tmp_path), CheckImpossible(TEXT, [TEXT]))
     assert suite_in(tmp_path).get("errors") == "1"

@@ -15,7 +15,7 @@ from minikafka.selftest.profiles import (
 from minikafka.sim import chaos
 
 
-def test_swarm_profile_generates_valid_clusters() -> None:
+def test_randomized_swarm_profile_generates_valid_clusters() -> None:
     sizes = set()
     for seed in range(200):
         shape = draw_trial_shape(PROFILES["swarm"], Random(seed), None)
@@ -61,7 +61,7 @@ def test_groups_profile_always_has_groups_and_default_profile_has_none() -> None
         assert draw_groups(PROFILES["groups"], seed, None, shape).groups
 
 
-def test_planted_bug_gets_groups_only_if_it_asks_for_them() -> None:
+def test_run_for_a_planted_bug_has_consumer_groups_only_if_the_bug_needs_them() -> None:
     """This keeps the recorded seeds of other bugs valid."""
     shape = draw_trial_shape(PROFILES["groups"], Random(1), None)
     other, meant = Mutation("", (), list), Mutation("", (), list, groups=True)
@@ -69,7 +69,7 @@ def test_planted_bug_gets_groups_only_if_it_asks_for_them() -> None:
     assert draw_groups(PROFILES["groups"], 1, meant, shape).groups
 
 
-def test_only_the_last_group_gets_a_random_protocol() -> None:
+def test_only_the_last_generated_consumer_group_gets_a_random_group_protocol() -> None:
     protocols: dict[str, int] = {}
     for seed in range(100):
         shape = draw_trial_shape(PROFILES["groups"], Random(seed), None)

@@ -28,7 +28,7 @@ print(*(name for name in set(sys.modules) - modules if name.startswith("minikafk
 
 
 @pytest.mark.long
-def test_trial_loads_no_modules_or_schemas_after_prepare() -> None:
+def test_simulation_run_loads_no_modules_or_schemas_after_preloading() -> None:
     """Otherwise each of hundreds of child processes would load them again."""
     ran = subprocess.run(
         [sys.executable, "-c", PROGRAM], capture_output=True, text=True, check=False

@@ -63,7 +63,7 @@ def test_leader_that_dies_is_replaced_and_comes_back(mode: Any) -> None:
     assert value(scenario) == [b"before", b"meanwhile"]
 
 
-def test_no_acked_lost_check_reports_a_missing_record() -> None:
+def test_check_for_lost_acknowledged_records_reports_a_missing_one() -> None:
     async def scenario(s: Simulation) -> None:
         client = s.cluster.client()
         await client.produce("t", 0, [b"there"])
@@ -221,7 +221,7 @@ def test_scheduled_call_with_wrong_arguments_fails_the_run() -> None:
     assert "s.at(1, BrokerHost.crash): TypeError" in str(result.error)
 
 
-def test_chaos_without_random_faults_only_repairs() -> None:
+def test_chaos_with_random_faults_disabled_only_restarts_crashed_brokers() -> None:
     """The scenario causes its own faults, and `chaos` waits until its end."""
 
     async def scenario(s: Simulation) -> tuple[int, float, bool]:
@@ -233,7 +233,7 @@ def test_chaos_without_random_faults_only_repairs() -> None:
     assert result.value == (0, 5.0, True), result.error
 
 
-def test_timeline_has_the_short_form_of_a_fault() -> None:
+def test_timeline_shows_a_fault_by_its_short_description() -> None:
     """The form is only for readers: a run that keeps no trace has the same hash."""
 
     async def scenario(s: Simulation) -> None:

@@ -27,7 +27,7 @@ def failure(test: Any, **options: object) -> str:
     return str(caught.value)
 
 
-def test_decorator_makes_a_plain_function() -> None:
+def test_sim_test_decorator_returns_a_plain_function() -> None:
     """pytest sees no arguments, and the scenario's name, module and docstring."""
     made: Any = sim_scenarios.passes
     assert inspect.isfunction(made)

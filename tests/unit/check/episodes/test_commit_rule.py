@@ -34,12 +34,12 @@ def run():
     return run
 
 
-async def test_committed_record_without_a_result_is_flagged(run):
+async def test_committed_input_record_without_an_output_is_detected(run):
     assert run.rule.committed_records_lacking_results() == ["order-0"]
     assert await run.rule.has_commit_without_result()
 
 
-async def test_record_that_is_committed_during_the_reading_is_not_suspected(run):
+async def test_record_committed_while_results_are_being_read_is_not_reported_as_lost(run):
     def go_on():
         run.progress.records_lacking_results = lambda: ["order-1"]
         run.recorder.committed["orders", 0] = 2
@@ -48,13 +48,13 @@ async def test_record_that_is_committed_during_the_reading_is_not_suspected(run)
     assert not await run.rule.has_commit_without_result()
 
 
-async def test_record_that_waits_in_a_retry_topic_is_not_suspected(run):
+async def test_record_that_waits_in_a_retry_topic_is_not_reported_as_lost(run):
     run.progress.uncommitted_forwarded_records = lambda: [
         AppResult(Position("retry", 0, 0), None, "order-0")
     ]
     assert not await run.rule.has_commit_without_result()
 
 
-async def test_loss_of_an_earlier_fault_does_not_end_the_next_one(run):
+async def test_records_lost_in_an_earlier_fault_are_ignored_during_the_next_fault(run):
     run.rule.ignore_records_written_so_far()
     assert not await run.rule.has_commit_without_result()

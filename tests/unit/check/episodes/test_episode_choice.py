@@ -49,7 +49,7 @@ def test_seeds_select_the_same_faults_as_in_release_0_4():
     assert not faults.left_out
 
 
-def test_name_of_each_episode_selects_that_episode():
+def test_each_fault_scenario_can_be_selected_by_its_name():
     faults = choice("invoices", RECEIVER)
     for episode in (*faults.generated, *map(faults.episode_for_seed, range(80))):
         assert faults.episode_named(episode.name) == episode
@@ -57,7 +57,7 @@ def test_name_of_each_episode_selects_that_episode():
         faults.episode_named("error-middle+rebalanse")
 
 
-def test_default_check_combines_an_error_with_each_position_and_second_event():
+def test_default_check_injects_errors_at_each_batch_position_with_each_second_fault():
     default = {episode.name for episode in choice(RECEIVER).default_episodes()}
     assert default >= {"http-503", "error-start", "error-middle", "error-last"}
     assert default >= {
@@ -65,14 +65,14 @@ def test_default_check_combines_an_error_with_each_position_and_second_event():
     }
 
 
-def test_generated_episodes_contain_only_the_chosen_faults():
+def test_generated_fault_scenarios_contain_only_the_chosen_faults():
     generated = choice(RECEIVER, fault=("http-503", "stop")).generated
     assert {(e.fate, e.event) for e in generated} == {
         ("error", e) for e in ("", "stop", "error")
     }
 
 
-def test_error_reply_is_not_covered_for_an_unknown_protocol():
+def test_error_reply_fault_is_listed_as_untested_for_an_unknown_store_protocol():
     faults = choice(COMMAND, stores=[SERVER])
     assert all("error" not in episode.name for episode in faults.generated)
     assert "without TLS" in faults.left_out[f"an error from {SERVER}"]
@@ -80,7 +80,7 @@ def test_error_reply_is_not_covered_for_an_unknown_protocol():
 
 @pytest.mark.parametrize("capacity", [1, 2, 16])
 @pytest.mark.parametrize("jobs", [1, 8])
-def test_each_episode_is_scheduled_once_in_a_run_that_suits_it(capacity, jobs):
+def test_each_fault_scenario_is_scheduled_once_in_a_compatible_run(capacity, jobs):
     episodes = choice("invoices", RECEIVER).default_episodes()
     runs = schedule_runs(episodes, capacity, jobs, start_s=1)
     assert sorted(e.name for run in runs for e in run) == sorted(e.name for e in episodes)
@@ -93,12 +93,12 @@ def test_each_episode_is_scheduled_once_in_a_run_that_suits_it(capacity, jobs):
         )
 
 
-def test_longest_episode_has_a_run_to_itself_if_there_are_enough_jobs():
+def test_longest_fault_scenario_gets_its_own_run_if_there_are_enough_jobs():
     runs = schedule_runs(choice("invoices").default_episodes(), 16, 8, start_s=0.5)
     assert [episode.name for episode in runs[0]] == ["stop"]
 
 
-def test_later_refusal_at_a_topic_outlasts_retries():
+def test_refuse_fault_is_an_error_for_the_first_seed_and_an_outage_for_the_second():
     faults = choice("invoices", fault=("refuse",))
     assert [faults.episode_for_seed(seed).fate for seed in (0, 1)] == ["error", "outage"]
 
@@ -131,7 +131,7 @@ def test_consecutive_seeds_rotate_through_the_output_topics() -> None:
     ]
 
 
-def test_store_that_the_check_controls_gets_its_faults() -> None:
+def test_store_faults_are_scheduled_if_the_check_controls_the_result_store() -> None:
     """The lock of SQLite cannot lose a response."""
     relayed = choice(
         COMMAND, stores=[SERVER], known_protocols=[SERVER], env=("URL={via:db:5432}",)
@@ -154,14 +154,14 @@ def test_store_that_the_check_controls_gets_its_faults() -> None:
         (RECEIVER, {"servers": ["10.0.0.1:6379"]}, "also uses 10.0.0.1:6379"),
     ],
 )
-def test_store_that_the_check_cannot_control_is_named(
+def test_uncontrollable_result_store_is_listed_as_untested_with_the_reason(
     place: str, given: dict[str, Any], reason: str
 ) -> None:
     """The verdict says so under "Not covered", with the option that helps."""
     assert any(reason in why for why in choice(place, **given).left_out.values())
 
 
-def test_disk_is_lost_only_if_the_program_can_restore_it() -> None:
+def test_disk_loss_is_injected_only_if_the_program_can_restore_its_state() -> None:
     """A lost disk needs a changelog or `--fault`, and files that may be results are kept."""
     restorable: dict[str, Any] = {"keeps_files": True, "changelogs": ["totals"]}
     assert "lost-disk" in names(choice("invoices", **restorable))
@@ -178,7 +178,7 @@ def test_program_must_survive_bad_input_only_if_that_fault_is_requested() -> Non
         assert choice("invoices", fault=(name,)).do_findings_fail_check(Episode(name))
 
 
-def test_slow_result_needs_a_topic_whose_partitions_the_check_chooses() -> None:
+def test_slow_write_fault_is_used_only_if_the_check_creates_the_output_topic() -> None:
     """Only a write to another broker can pass the slow one."""
     assert "slow-result" in names(choice("invoices"))
     assert "slow-result" not in names(choice("invoices", created={"invoices": {}}))

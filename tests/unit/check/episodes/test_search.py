@@ -53,12 +53,12 @@ async def test_loss_is_announced_at_once_and_skips_episodes_that_add_more_faults
     assert "after a loss" in search.not_covered["a rebalance"]
 
 
-async def test_generated_episode_without_a_verdict_is_repeated_alone_and_not_covered():
+async def test_inconclusive_fault_scenario_is_rerun_alone_and_listed_as_untested():
     search, log = await search_with(["refuse", "hold-last"], crashes="hold-last")
     assert log == [["refuse", "hold-last"], ["hold-last"], ["refuse"]]
     assert search.not_covered["the episode hold-last"] == "its run has no verdict"
 
 
-async def test_named_episode_without_a_verdict_ends_the_check():
+async def test_inconclusive_fault_scenario_chosen_by_the_user_aborts_the_check():
     with pytest.raises(CheckImpossible, match=r"episode refuse\) has no verdict: a crash loop"):
         await search_with(["hold-last", "refuse"], crashes="refuse")

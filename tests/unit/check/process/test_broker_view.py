@@ -61,7 +61,7 @@ def kinds(steps: StepRecorder) -> list[str]:
     return [step.kind for step in steps.steps]
 
 
-def test_each_result_of_a_request_has_its_own_offset() -> None:
+def test_each_record_of_a_produce_request_is_recorded_with_its_own_offset() -> None:
     """The broker names only the offset of the first one."""
     steps, view = fresh()
     answer(view, ApiKey.PRODUCE, produce(b"order-1", b"hello", b"order-2"), response(), ())
@@ -75,7 +75,7 @@ def test_each_result_of_a_request_has_its_own_offset() -> None:
     assert not steps.usage.idempotent
 
 
-def test_retry_after_a_lost_response_is_the_same_result() -> None:
+def test_produce_retried_after_a_lost_response_is_recorded_as_one_result() -> None:
     """A result that is sent again after its acknowledgement is another one."""
     steps, view = fresh()
     answer(view, ApiKey.PRODUCE, produce(b"order-1"), None, LOST)
@@ -85,7 +85,7 @@ def test_retry_after_a_lost_response_is_the_same_result() -> None:
     assert [step.number for step in steps.steps if step.kind == "sent"] == [1, 2]
 
 
-def test_errors_are_refusals_unless_producers_retry_them() -> None:
+def test_only_non_retriable_produce_errors_are_recorded_as_refused_writes() -> None:
     """A retry that fails again adds nothing."""
     steps, view = fresh()
     for code in (ErrorCode.NOT_LEADER_OR_FOLLOWER,) * 2 + (ErrorCode.INVALID_RECORD,):
@@ -107,7 +107,7 @@ def test_late_request_of_a_killed_process_is_recorded_before_the_kill() -> None:
     assert steps.committed == {("orders", 0): 1}
 
 
-def test_offsets_of_a_transaction_count_when_it_is_committed() -> None:
+def test_transactional_offsets_count_as_committed_once_the_transaction_commits() -> None:
     """Those of an aborted one never do."""
     steps, view = fresh()
     place = SimpleNamespace(partition_index=0, committed_offset=1, error_code=0)
@@ -134,7 +134,7 @@ def test_redelivery_counts_as_activity_only_while_retries_are_awaited() -> None:
     assert view.active_s == active_s
 
 
-def test_records_before_the_fetch_offset_are_not_delivered() -> None:
+def test_records_before_the_fetch_offset_are_not_counted_as_delivered() -> None:
     """The broker sends their batch, but the client skips them."""
     steps, view = fresh()
     batch = build_batch([DecodedRecord(n, 0, None, b"order", ()) for n in range(3)])
@@ -146,7 +146,7 @@ def test_records_before_the_fetch_offset_are_not_delivered() -> None:
     assert kinds(steps).count("received") == 1
 
 
-def test_topic_that_a_consumer_missed_stays_missing() -> None:
+def test_unknown_topic_is_recorded_as_missing_unless_the_client_auto_creates_it() -> None:
     """The run is then repeated with the topic. A topic that a producer asked for is created in time."""
     _, view = fresh()
     for name, creates in (("retry", False), ("invoices", True)):

@@ -71,7 +71,7 @@ async def until(condition: Callable[[], bool]) -> None:
 
 
 @pytest.mark.parametrize(("discards", "rows"), [(False, [b"fast", b"slow"]), (True, [b"fast"])])
-async def test_one_write_is_held_while_later_ones_pass(
+async def test_relay_delays_one_write_while_forwarding_later_ones(
     store: Store, discards: bool, rows: list[bytes]
 ) -> None:
     """The write of a program that has ended never arrives."""
@@ -84,7 +84,7 @@ async def test_one_write_is_held_while_later_ones_pass(
     assert (await slow, store.rows) == (b"" if discards else b"OK", rows)
 
 
-async def test_store_is_down_for_the_program_only(store: Store) -> None:
+async def test_injected_store_outage_affects_only_the_checked_program(store: Store) -> None:
     """The commands of the user have a port of their own."""
     with store.gated(repeat("down")) as gate:
         gate.skip = 1
@@ -97,7 +97,9 @@ async def test_store_is_down_for_the_program_only(store: Store) -> None:
     assert store.rows == [b"command", b"first", b"later"]
 
 
-async def test_only_the_response_to_a_stored_write_is_lost(store: Store) -> None:
+async def test_relay_drops_the_response_after_the_server_has_stored_the_write(
+    store: Store,
+) -> None:
     """The results decide which round trip of a transaction that is."""
 
     async def is_stored() -> bool:

@@ -16,7 +16,7 @@ from minikafka.harness.input_sources import InputSource
 
 
 @pytest.mark.realtime
-async def test_request_counts_if_it_got_a_2xx() -> None:
+async def test_http_request_counts_as_input_only_if_it_gets_a_2xx_response() -> None:
     """The feed waits for a program that does not listen yet, and repeats no other request."""
     options = CheckOptions(
         request="put http://127.0.0.1:{free_port}/orders", header=("Id={id}",)

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.realtime
 
 @pytest.mark.long
 @pytest.mark.parametrize("line", ["'row'", "'x' * 100_000"])
-async def test_endless_results_are_refused(line: str) -> None:
+async def test_results_command_with_endless_output_aborts_the_check(line: str) -> None:
     """Both the number of lines and their size have a limit."""
     endless = command_line([sys.executable, "-c", f"while True: print({line})"])
     async with run_context(CheckOptions(program=("worker",)), "1") as context:
@@ -25,7 +25,7 @@ async def test_endless_results_are_refused(line: str) -> None:
             await context.run_command("results", endless)
 
 
-async def test_placeholders_of_one_server_share_its_relay() -> None:
+async def test_address_placeholders_for_the_same_server_share_one_proxy() -> None:
     """The user's commands reach the server at a port that no fault disturbs."""
     program = ("worker", "{via:5432}", "{via_port:localhost:5432}", "{{via:6379}}")
     async with run_context(CheckOptions(program=program), "1") as context:

@@ -39,7 +39,7 @@ def progress(
     )
 
 
-def test_run_is_done_with_results_and_commits() -> None:
+def test_run_finishes_once_all_input_has_results_and_is_committed() -> None:
     """It does not wait for the timer of auto-commit, which would take seconds."""
     steps, _, run = progress(*INPUTS)
     assert (run.idle_timeout_s(), run.is_committed) == (SHORT_S, False)
@@ -68,7 +68,7 @@ def test_wait_for_a_missing_result_is_shortened_once_the_next_process_commits_pa
     assert run.idle_timeout_s() == SETTLE_S
 
 
-def test_late_result_is_awaited_only_while_it_is_missing() -> None:
+def test_run_waits_longer_for_a_late_result_only_until_it_arrives() -> None:
     """`--late` costs no time in a run that has all its results."""
     assert progress("order-2", late_s=45)[2].idle_timeout_s() == 45
     assert progress(*INPUTS, late_s=45)[2].idle_timeout_s() == SHORT_S
@@ -83,7 +83,7 @@ def test_record_in_a_retry_topic_is_awaited_until_its_commit() -> None:
     assert run.idle_timeout_s() == LONG_S
 
 
-def test_first_run_waits_for_a_program_that_has_committed_nothing() -> None:
+def test_first_run_has_a_longer_idle_timeout_until_the_program_commits() -> None:
     """It may write its batch rarely. A program that has committed all has nothing left to write."""
     steps = StepRecorder(lambda: 0.0, ["orders"], usage=KafkaUsage(groups=["shop"]))
     steps.inputs |= INPUTS

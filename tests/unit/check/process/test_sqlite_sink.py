@@ -15,7 +15,7 @@ from minikafka.check.step_recorder import StepRecorder
 
 
 @pytest.mark.parametrize("journal", ["delete", "wal"])
-def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None:
+def test_sqlite_lock_blocks_writers_but_not_readers(journal: str, tmp_path: Path) -> None:
     """A database is found by its contents, and a running transaction ends first."""
     path = tmp_path / "a #folder" / "state"
     path.parent.mkdir()
@@ -44,7 +44,9 @@ def test_lock_blocks_writers_and_no_reader(journal: str, tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize("journal", ["delete", "wal"])
-def test_waiting_write_passes_and_the_lock_returns(journal: str, tmp_path: Path) -> None:
+def test_sqlite_lock_lets_one_waiting_write_through_and_blocks_the_next(
+    journal: str, tmp_path: Path
+) -> None:
     """Only a stored transaction counts as passed, and the next writer must wait again."""
     path = tmp_path / "state"
     sink = SqliteSink(str(tmp_path))

@@ -17,7 +17,7 @@ def _quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(application_check, "CLIENTS", "json")
 
 
-def test_finding_is_raised_with_its_story() -> None:
+def test_failed_check_raises_an_error_with_the_events_behind_the_bug() -> None:
     """The message has the command that shows the finding again."""
     with pytest.raises(AssertionError, match="Lost: order-1 ") as failure:
         sim.check_application("shop:main", topics={"orders": 2}, output="invoices", runs=2)
@@ -27,7 +27,7 @@ def test_finding_is_raised_with_its_story() -> None:
     assert [each.anomaly for each in failure.value.findings] == ["lost"]
 
 
-def test_clean_application_passes() -> None:
+def test_correct_application_passes_the_check() -> None:
     """A clean application passes, and so does one with duplicates if `at_least_once` is set."""
     sim.check_application("shop:clean", runs=2)
     sim.check_application("shop:repeater", runs=2, at_least_once=True)

@@ -16,10 +16,10 @@ from minikafka.check.simulated.application_loading import load_application
         ("json:nothing", "json has no function 'nothing'"),
     ],
 )
-def test_wrong_application_is_refused(application: str, complaint: str) -> None:
+def test_invalid_application_argument_is_rejected(application: str, complaint: str) -> None:
     with pytest.raises(ValueError, match=complaint):
         load_application(application)
 
 
-def test_async_function_is_accepted() -> None:
+def test_async_function_is_accepted_as_an_application() -> None:
     assert load_application("asyncio:sleep").__name__ == "sleep"

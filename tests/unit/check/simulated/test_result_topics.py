@@ -11,7 +11,7 @@ from minikafka.check.simulated.result_topics import (
 )
 
 
-def test_only_durability_settings_are_kept() -> None:
+def test_durability_settings_omit_unrelated_topic_configs() -> None:
     """Brokers call the replication factor a default."""
     configs = {
         "default.replication.factor": "1",

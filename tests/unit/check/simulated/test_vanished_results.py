@@ -25,7 +25,7 @@ CLUSTER = [
 ]
 
 
-def test_story_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -> None:
+def test_explanation_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -> None:
     committed = RunStep(2.1, "committed")
     steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
     assert steps[:2] == [ACKNOWLEDGED, committed]
@@ -36,7 +36,7 @@ def test_story_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -
     assert all(step.records == ("order-1",) for step in steps[2:])
 
 
-def test_result_that_is_in_the_log_has_no_broker_steps() -> None:
+def test_no_broker_events_are_added_for_a_result_that_is_still_in_the_log() -> None:
     """A consumer can read it."""
     results = {"order-1": [Position("invoices", 0, 4)]}
     run = ApplicationRun([ACKNOWLEDGED], {}, results)
@@ -83,7 +83,7 @@ def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
     assert found == {"order-1": cause}
 
 
-def test_last_replica_in_sync_is_named() -> None:
+def test_explanation_of_a_loss_names_the_last_in_sync_replica() -> None:
     """The reader sees why no other broker had the result."""
     alone = ClusterStep(2.5, "isr", 2, INVOICES, isr=(2,))
     steps = merge_broker_steps(

@@ -303,7 +303,7 @@ def test_allowing_one_anomaly_leaves_the_other_checks_on(
     assert (name in _names(history, Rules(loss_allowed=True))) == (name not in of_loss)
 
 
-def test_loss_with_acks_1_is_an_anomaly_only_where_it_is_not_allowed() -> None:
+def test_lost_acks_1_write_is_reported_unless_the_rules_allow_it() -> None:
     """A write with acks=1 may be lost, unless the rules say that leadership cannot move."""
     history = clean()
     _drop(history, _acked(history, acks=1).value)
@@ -320,7 +320,9 @@ def test_partition_without_a_final_read_reports_no_lost_writes() -> None:
 
 
 @pytest.mark.parametrize("offset", [0, 1, None])
-def test_seek_to_an_offset_without_a_record_is_not_a_poll_skip(offset: int | None) -> None:
+def test_seek_to_an_offset_without_a_record_is_not_reported_as_skipping_records(
+    offset: int | None,
+) -> None:
     history = History()
     for at in (2, 3):
         history.ok(history.invoke_send("p", "t", 0, b"%d" % at, -1, at), at, at)
@@ -342,7 +344,7 @@ def test_lost_write_report_shows_the_neighboring_offsets() -> None:
     )
 
 
-def test_value_sent_twice_is_refused() -> None:
+def test_history_checker_rejects_a_value_that_was_sent_twice() -> None:
     """The analysis needs unique values."""
     history = History()
     for _ in range(2):

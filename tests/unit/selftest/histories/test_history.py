@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.selftest.histories.history import NO_PARTITION, History
 
 
-def test_send_stays_open_until_its_outcome_is_recorded() -> None:
+def test_send_has_an_unknown_outcome_until_its_result_is_recorded() -> None:
     history = History()
     first = history.invoke_send("p", "t", 0, b"a", -1, 5)
     second = history.invoke_send("p", "t", 1, b"b", 1, 6)

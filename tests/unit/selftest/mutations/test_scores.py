@@ -32,13 +32,13 @@ def report(seed: int, *violations: str, virtual_s: float = 9.0) -> Report:
         ("", ""),
     ],
 )
-def test_violation_is_classified_as_rule_liveness_or_history_by_name(
+def test_violation_is_classified_by_name_as_invariant_liveness_or_client_anomaly(
     rule: str, oracle: str
 ) -> None:
     assert category_of_rule(rule) == oracle
 
 
-def test_search_stops_at_the_first_expected_violation() -> None:
+def test_seed_search_stops_at_the_first_expected_violation() -> None:
     seeds = iter([report(0), report(1, "R1"), report(2, "R13"), report(3, "R13")])
     found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(2, "R13", 9.0))
     assert score_reports(seeds, ("R4", "R13")) == found

@@ -54,7 +54,9 @@ def test_members_share_all_partitions_and_commit_what_they_read(static: bool) ->
 
 
 @pytest.mark.parametrize(("ahead_s", "state"), [(20, "Stable"), (31_536_000, "Assigning")])
-def test_group_need_not_settle_if_its_assignment_is_a_year_ahead(ahead_s, state) -> None:
+def test_group_may_stay_unstable_if_clock_skew_postpones_its_next_assignment(
+    ahead_s, state
+) -> None:
     """The assignment interval counts from the stored time, as in Kafka."""
 
     async def scenario(simulation: Simulation) -> str:

@@ -67,7 +67,9 @@ def test_threads_share_all_tasks_and_commit_what_they_read(static: bool) -> None
     assert len(reported) == 4
 
 
-def test_thread_that_has_missed_its_tasks_joins_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_streams_thread_rejoins_after_missing_its_task_assignment(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """The coordinator does not repeat an assignment whose response was lost."""
     hear, missed = StreamsGroupClient._on_response, []
 

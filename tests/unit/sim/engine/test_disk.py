@@ -92,7 +92,7 @@ def test_slow_fsync_holds_up_the_process() -> None:
 
 
 @pytest.mark.parametrize("operation", ["append", "fsync", "rename", "truncate", "read"])
-def test_failing_operation_raises_once(operation: str) -> None:
+def test_injected_disk_error_fails_only_one_operation(operation: str) -> None:
     """The next call fails with the code asked for, the one after it works."""
 
     def work(loop: SimLoop, disk: SimDisk) -> None:

@@ -40,7 +40,7 @@ def test_sleeping_for_a_day_takes_only_virtual_time() -> None:
     assert outcome.wall_s < 5
 
 
-def test_timers_are_late_by_a_microsecond() -> None:
+def test_virtual_timers_fire_one_microsecond_after_their_deadline() -> None:
     """A timer never fires exactly when it is due: code that loops until it is past would spin."""
 
     async def main(loop: SimLoop) -> float:
@@ -125,7 +125,7 @@ def test_task_sets_iterate_in_the_same_order_in_every_run() -> None:
     assert value(main) == value(main)
 
 
-def test_executor_runs_inline() -> None:
+def test_run_in_executor_calls_the_function_without_a_thread() -> None:
     """`to_thread` and executors work, on the one thread there is."""
 
     async def main(loop: SimLoop) -> tuple[int, int]:
@@ -145,7 +145,7 @@ def test_executor_propagates_exceptions() -> None:
         value(main)
 
 
-def test_timeouts_are_virtual() -> None:
+def test_asyncio_timeouts_expire_in_virtual_time() -> None:
     """`asyncio.timeout` and `wait_for` go by the virtual clock."""
 
     async def main(loop: SimLoop) -> float:
@@ -170,7 +170,7 @@ def test_cancelled_timers_do_not_pile_up() -> None:
     assert value(main) < 5_000
 
 
-def test_spent_time_moves_the_clock_of_the_running_host_alone() -> None:
+def test_slow_callback_delays_only_its_own_host() -> None:
     """A callback that takes a second delays what is behind it on its host, nobody else."""
 
     async def main(loop: SimLoop) -> tuple[float, float]:
@@ -204,7 +204,7 @@ def test_unsupported_loop_operations_raise(name: str) -> None:
         value(main)
 
 
-def test_unhandled_exceptions_are_kept_with_their_host() -> None:
+def test_unhandled_exceptions_are_recorded_with_their_host() -> None:
     """An exception that reaches the loop's handler is recorded with its host."""
 
     async def main(loop: SimLoop) -> None:

@@ -48,7 +48,7 @@ def test_equal_traces_have_no_difference() -> None:
     assert first_difference(one, list(one)) is None
 
 
-def test_events_are_kept_only_on_request() -> None:
+def test_trace_stores_its_events_only_if_asked_to() -> None:
     """A run that only needs its hash keeps nothing else."""
     trace = Trace()
     trace.record(1, "tx", "a")

@@ -166,7 +166,7 @@ def test_writer_pauses_while_its_peer_does_not_read(run: Run) -> None:
     run(main)
 
 
-def test_pauses_and_resumes_alternate(run: Run) -> None:
+def test_pause_writing_and_resume_writing_callbacks_alternate(run: Run) -> None:
     """However often a writer is paused, it is resumed before it is paused again."""
 
     async def main() -> None:

@@ -49,7 +49,7 @@ def test_protocol_callbacks_are_called_in_order(run: Run, size: int) -> None:
     run(main)
 
 
-def test_buffered_protocol_is_called_in_order(run: Run) -> None:
+def test_buffered_protocol_callbacks_are_called_in_order(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), BufferedRecorder(buffer_bytes=7)
         async with connected(near, far):
@@ -240,7 +240,9 @@ def test_empty_receive_buffer_closes_the_connection_with_an_error(run: Run) -> N
 
 
 @pytest.mark.parametrize("side", ["client", "server"])
-def test_error_in_connection_made_is_only_reported(run: Run, side: str) -> None:
+def test_error_in_connection_made_is_reported_without_closing_the_connection(
+    run: Run, side: str
+) -> None:
     """A protocol that fails at the start goes to the handler; the connection is there."""
 
     class Failing(Recorder):

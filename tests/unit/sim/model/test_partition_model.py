@@ -78,7 +78,7 @@ def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_belo
     assert expected.append_to_chain(rest, batch(3)) == whole.entries[1:]
 
 
-def test_entry_is_found_by_any_offset_in_it() -> None:
+def test_batch_in_the_log_model_is_found_by_any_of_its_offsets() -> None:
     log = chain(batch(0), batch(1, 3))
     found = log.at(2)
     assert found is not None
@@ -95,7 +95,7 @@ def test_entry_below_the_log_start_offset_does_not_count_as_missing() -> None:
     assert rest.holds(whole.entries[1])
 
 
-def test_permitted_loss_removes_committed_and_consumed_offsets_from_the_model() -> None:
+def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_model() -> None:
     """A permitted loss is counted, and the lost offsets may be written again."""
     expected = PartitionModel("t-0", internal=False)
     log = chain(batch(0), batch(1), batch(2))

@@ -35,7 +35,7 @@ def stored(at_s: float, broker: int, start: int, epoch: int, **more: Any) -> Clu
     return ClusterStep(at_s, "stored", broker, **{**fields, **more})
 
 
-def test_picture_selects_the_lost_record_by_default() -> None:
+def test_run_diagram_selects_the_lost_record_by_default() -> None:
     """It was acknowledged, and a follower of a new leader removed it."""
     steps = [
         stored(1.0, 1, 6, 0),

@@ -38,7 +38,7 @@ def written_test(file: Path) -> Any:
     return vars(module)[test]
 
 
-def test_failed_test_shrinks_to_the_fault_that_it_needs(tmp_path: Path) -> None:
+def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path) -> None:
     """The planted bug shows after a power loss. Without the bug, the written test passes."""
     file = tmp_path / "test_written.py"
     scenario: Any = sim_scenarios.keeps_torn_batches
@@ -77,7 +77,7 @@ def test_shrinking_reports_a_failure_that_it_cannot_reproduce() -> None:
 
 @pytest.mark.nightly
 @pytest.mark.timeout(1_200)
-def test_hundreds_of_faults_shrink_to_five(tmp_path: Path) -> None:
+def test_shrinking_reduces_hundreds_of_faults_to_five(tmp_path: Path) -> None:
     """Of 238 faults, the test keeps the few that matter, in a short file that fails alike."""
     file = tmp_path / "test_written.py"
     scenario: Any = sim_scenarios.commits_on_restart

@@ -36,7 +36,7 @@ def test_minimizing_keeps_exactly_the_items_that_cause_the_failure(count: int) -
         assert set(minimize(range(count), failure.first)) == set(causes)
 
 
-def test_cause_at_the_end_of_the_list_is_found_in_two_runs() -> None:
+def test_minimizing_finds_a_failing_last_item_in_two_runs() -> None:
     """Most causes are at the end of the list."""
     failure = Failure(199)
     assert list(minimize(range(200), failure.first)) == [199]

@@ -95,7 +95,7 @@ def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> 
     assert broken(event) == ["S4"]
 
 
-def test_removed_tombstone_is_missed_only_by_a_reader_that_skips_its_offset() -> None:
+def test_fetched_batches_that_skip_a_removed_tombstone_are_detected() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", None))

@@ -242,7 +242,7 @@ def test_heartbeat_response_with_uncommitted_assignment_is_reported_as_violation
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_heartbeat_responses_are_not_checked_after_a_permitted_loss() -> None:
+def test_heartbeat_responses_are_not_checked_after_tolerated_data_loss() -> None:
     """An unclean election may have lost any record."""
     cell = ConsumerCell()
     cell.offsets.may_have_lost = True

@@ -194,7 +194,7 @@ def test_electing_an_ineligible_leader_is_reported_as_violation_c6(
     assert wrong(recorded) == ["C6"]
 
 
-def test_unclean_election_is_noted_with_its_reason() -> None:
+def test_unclean_election_is_recorded_in_the_model_with_its_reason() -> None:
     """Only an unclean election permits the loss of committed records."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
@@ -207,7 +207,7 @@ def test_unclean_election_is_noted_with_its_reason() -> None:
     assert partition.unclean_elections == {6: "a request for an unclean election"}
 
 
-def test_unclean_election_counts_even_if_its_leader_is_removed_immediately() -> None:
+def test_unclean_election_is_recorded_even_if_its_leader_is_removed_immediately() -> None:
     """Brokers apply both records at once, so their images never show the election."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)

@@ -172,7 +172,7 @@ def test_compacted_replicas_may_start_at_different_offsets() -> None:
     assert found(scenario) is None
 
 
-def test_compacted_replicas_may_differ_only_after_a_permitted_loss() -> None:
+def test_compacted_replicas_may_differ_only_after_tolerated_data_loss() -> None:
     """One replica has removed the only record of a key."""
 
     async def scenario(s: Simulation) -> Any:
@@ -253,7 +253,7 @@ def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
 
 
-def test_trial_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
+def test_simulation_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
     """The broker repairs the file that a reader has found damaged."""
     profile = dataclasses.replace(PROFILES["calm"], consumers=0)
     shape = dataclasses.replace(

@@ -213,7 +213,7 @@ def test_sync_wait_beyond_the_rebalance_timeout_is_reported_as_violation_l7() ->
     assert cell.wrong == ["L7"]
 
 
-def test_only_the_latest_coordinator_is_checked() -> None:
+def test_group_invariants_ignore_a_deposed_coordinator() -> None:
     """A deposed coordinator is ignored, because it cannot commit anything."""
     offsets = GroupCell().offsets
     assert offsets.register_coordinator("new", 5)

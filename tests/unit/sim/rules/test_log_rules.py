@@ -165,7 +165,7 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
         ("its topic", 2, (), True),
     ],
 )
-def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
+def test_loss_in_an_unclean_election_is_tolerated_only_after_enough_broker_failures(
     reason: str | None, min_isr: int, failed: tuple[int, ...], permitted: bool
 ) -> None:
     """A permitted loss cuts the committed log back to the leader's, and is counted."""
@@ -177,7 +177,7 @@ def test_loss_is_permitted_by_an_unclean_election_after_enough_failures(
 
 
 @pytest.mark.parametrize(("reason", "permitted"), [(None, False), ("its topic", True)])
-def test_unclean_election_permits_the_loss_of_the_first_segment(
+def test_losing_the_first_segment_is_tolerated_only_after_an_unclean_election(
     reason: str | None, permitted: bool
 ) -> None:
     """The leader has the last committed record, but its log starts after the first one."""
@@ -190,7 +190,7 @@ def test_unclean_election_permits_the_loss_of_the_first_segment(
     assert [world.expected.may_have_lost_at(offset) for offset in (0, 1)] == [permitted, False]
 
 
-def test_failures_needed_to_permit_a_loss_are_capped_by_the_replica_count() -> None:
+def test_data_loss_is_tolerated_after_fewer_failures_once_replicas_are_removed() -> None:
     """A partition that was moved to fewer brokers outlives fewer failures from then on."""
     world, event = lost(LAST_KNOWN_LEADER, 3, 1, 2)
     assert wrong("led", event) == ["R3"]
@@ -198,13 +198,13 @@ def test_failures_needed_to_permit_a_loss_are_capped_by_the_replica_count() -> N
     assert wrong("led", event) == []
 
 
-def test_loss_is_not_permitted_if_the_new_leader_has_other_isr_members() -> None:
+def test_data_loss_is_a_violation_if_the_new_leader_has_other_isr_members() -> None:
     """After an unclean election, the leader is the only member of the ISR."""
     _, event = lost("its topic")
     assert wrong("led", event._replace(isr=(2, 3))) == ["R3"]
 
 
-def test_metadata_log_loss_is_never_permitted() -> None:
+def test_losing_committed_metadata_records_is_always_a_violation() -> None:
     """Its records are flushed before they are committed."""
     world = World()
     world.expected.internal = True
@@ -297,7 +297,7 @@ def opened(world: World, broker: int, old: Chain | None = None) -> OpenEvent:
     return OpenEvent(broker, chain.log, world.expected, chain, old)
 
 
-def test_checkpoint_of_an_earlier_process_may_cover_only_committed_records() -> None:
+def test_high_watermark_checkpoint_may_cover_only_committed_records_after_a_restart() -> None:
     world = World()
     old = world.log(1, batch(0), batch(1))
     new = world.log(1, batch(0), batch(1))
@@ -364,7 +364,7 @@ def test_truncating_surviving_committed_records_is_reported_as_violation_r13() -
 
 
 @pytest.mark.long
-def test_replica_that_left_and_returned_may_be_empty() -> None:
+def test_replica_reassigned_away_and_back_may_be_empty_without_a_violation() -> None:
     """A broker deletes a replica that was reassigned while the broker was without power."""
 
     async def scenario(s: Simulation) -> None:

@@ -103,7 +103,7 @@ def test_new_isr_member_without_all_committed_records_is_reported_as_violation_r
     assert wrong(old, new, model(1, 2, lost=(3,))) == []
 
 
-def test_change_that_spans_several_partition_epochs_is_not_checked() -> None:
+def test_reassignment_invariants_skip_a_change_spanning_several_partition_epochs() -> None:
     """The intermediate states are unknown."""
     new = state((1, 2, 4), (1, 2), 2)
     assert wrong(MOVING, new, model(1, 2, 3)) == []

@@ -209,7 +209,7 @@ def test_redelivery_of_a_record_persisted_as_acknowledged_is_reported_as_violati
 
 
 @pytest.mark.parametrize("why", ["lost", "deposed", "taken over", "state lost"])
-def test_redelivery_is_not_checked_for_a_deposed_leader_or_after_a_permitted_loss(
+def test_redelivery_is_not_checked_for_a_deposed_leader_or_after_tolerated_loss(
     why: str,
 ) -> None:
     cell = ShareCell()
@@ -274,7 +274,7 @@ def test_response_to_an_outdated_share_session_request_is_not_checked(
     assert cell.wrong == (["G12", "G15"] if epoch == 2 else [])
 
 
-def test_locks_are_not_checked_for_groups_without_instrumented_members() -> None:
+def test_record_lock_invariant_skips_share_groups_with_unobserved_members() -> None:
     """The model cannot know which acknowledgements are in flight."""
     cell = ShareCell()
     cell.model.shares.outspoken.clear()
@@ -306,7 +306,9 @@ def test_delivery_count_not_incremented_or_over_the_limit_is_reported_as_violati
 
 
 @pytest.mark.parametrize(("count", "wrong"), [(LIMIT + 1, []), (LIMIT + 2, ["G13"])])
-def test_group_may_have_a_higher_delivery_limit(count: int, wrong: list[str]) -> None:
+def test_deliveries_within_a_groups_raised_limit_violate_no_invariant(
+    count: int, wrong: list[str]
+) -> None:
     """`share.delivery.count.limit` overrides the config of the broker."""
     cell = ShareCell()
     cell.configs[GROUP_RESOURCE, "g"] = {"share.delivery.count.limit": str(LIMIT + 1)}

@@ -102,7 +102,7 @@ CUTS = st.lists(st.integers(1, 400), min_size=1, max_size=8).map(tuple)
     data=st.data(),
 )
 @pytest.mark.long
-def test_ordered_responses_pass_however_the_bytes_are_split(
+def test_ordered_responses_violate_no_invariant_however_the_bytes_are_split(
     version: int, cuts: tuple[int, ...], kinds: list[int | None], data: st.DataObject
 ) -> None:
     requests = answers = b""

@@ -124,7 +124,7 @@ def test_check_of_an_external_program_runs_on_dask(
     assert "Lost: order-" in capsys.readouterr().out
 
 
-def test_each_checkout_runs_its_own_code(
+def test_dask_jobs_from_different_checkouts_each_run_their_own_code(
     scheduler: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Two checkouts have a module of the same name, and a worker runs the jobs of both."""

@@ -26,7 +26,7 @@ def test_job_round_trips_through_json() -> None:
     assert Job(**json.loads(json.dumps(asdict(job)))) == job
 
 
-def test_verdict_names_what_was_violated() -> None:
+def test_run_verdict_names_the_violated_invariant() -> None:
     """It is one word without spaces, for a line that scripts read."""
     assert Report(1).verdict == "ok"
     assert Report(1).ok
@@ -60,7 +60,7 @@ def test_job_target_can_be_a_function_or_an_object_with_run_seed() -> None:
     assert Job(f"{TARGETS}:Shop.Till", {"taste": "sweet"}).run(3) == Report(3, "sweet")
 
 
-def test_target_in_a_file_is_imported_under_its_name(
+def test_job_target_given_as_a_file_is_imported_under_its_module_name(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A test module need not be found by its name; it is imported once."""

@@ -81,7 +81,7 @@ def test_timed_out_run_is_not_replayed() -> None:
 
 
 @pytest.mark.parametrize("hash_seed", ["0", "5", "random"])
-def test_in_process_note_mentions_pythonhashseed_only_if_hashes_are_salted(
+def test_replay_hint_mentions_pythonhashseed_only_if_hashes_are_randomized(
     hash_seed: str,
 ) -> None:
     code = "from minikafka.sim.runner.replay import not_replayed_message; print(not_replayed_message())"

@@ -36,7 +36,7 @@ def fifo(tmp_path: Path) -> str:
     return path
 
 
-def test_reports_come_for_every_seed() -> None:
+def test_runner_returns_one_report_per_seed() -> None:
     """Each seed is run once, however many run at a time."""
     job = Job(f"{TARGETS}:steady", {"bad": [3]})
     found = list(run_seeds(job, [5, 3, 9, 1], jobs=3))
@@ -44,7 +44,7 @@ def test_reports_come_for_every_seed() -> None:
     assert [report.seed for report in found if not report.ok] == [3]
 
 
-def test_seed_has_the_same_hash_in_every_process(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_seed_has_the_same_trace_hash_in_every_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Sets of strings have one order in all workers, whatever the hash seed here."""
     job = Job(f"{TARGETS}:counting")
     hashes = set()

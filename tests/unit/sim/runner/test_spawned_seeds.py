@@ -52,7 +52,7 @@ def test_each_seed_starts_from_the_same_state() -> None:
     assert state.startswith("1 ")
 
 
-def test_exit_and_exception_are_reported() -> None:
+def test_seed_process_that_exits_or_raises_is_reported() -> None:
     """The other seeds go on."""
     found = reports("crashing", 3, 4, 5)
     assert (found[3].violations, found[3].text[-11:]) == (["crash"], "exit code 7")

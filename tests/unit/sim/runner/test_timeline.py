@@ -120,7 +120,7 @@ def test_timeline_shows_error_codes_by_name() -> None:
     assert lines[-1] == "b2 -> c0  Produce #1  orders-0 NOT_LEADER_OR_FOLLOWER"
 
 
-def test_alter_partition_shows_the_isr() -> None:
+def test_timeline_shows_the_isr_of_an_alter_partition_request() -> None:
     """The line of an AlterPartition request shows the ISR that the leader proposes."""
     members = [{"broker_id": each, "broker_epoch": 9} for each in (1, 3)]
     part = {"partition_index": 0, "leader_epoch": 4, "new_isr_with_epochs": members}
@@ -185,7 +185,7 @@ def test_empty_fetches_and_heartbeats_are_folded_into_a_count() -> None:
     assert lines[1] == "... 8 idle fetches and heartbeats"
 
 
-def test_unanswered_fetch_is_not_folded_as_idle() -> None:
+def test_timeline_does_not_collapse_an_unanswered_fetch_into_idle_traffic() -> None:
     assert texts(written((0, fetch(1)))) == ["c0 -> b2  Fetch v12 #1  orders-0@41"]
 
 

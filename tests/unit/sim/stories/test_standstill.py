@@ -44,7 +44,7 @@ def test_lost_quorum_report_names_the_missing_voters() -> None:
     assert all(line.startswith("t-0: ") for line in partitions)
 
 
-def test_partition_without_a_leader_names_the_complete_replica() -> None:
+def test_report_on_a_leaderless_partition_names_the_replica_with_all_records() -> None:
     """The other replicas lack records, so the controller waits."""
 
     async def scenario(s: Simulation) -> list[str]:

@@ -41,7 +41,7 @@ LIFE = [
 ]
 
 
-def test_story_of_a_record_shows_only_the_steps_that_affected_it() -> None:
+def test_event_history_of_a_record_shows_only_the_steps_that_affected_it() -> None:
     """Other records, repeated deliveries and what came later are left out."""
     lines = story(LIFE, Subject(PLACE, 7), ["it is gone"], names={(PLACE, 7): "order-7"})
     assert lines == [
@@ -56,7 +56,7 @@ def test_story_of_a_record_shows_only_the_steps_that_affected_it() -> None:
     ]
 
 
-def test_story_keeps_the_last_of_equal_faults_and_all_different_ones() -> None:
+def test_event_history_keeps_only_the_last_of_repeated_identical_faults() -> None:
     pauses = [
         build_fault_step(1.0, Pause(1)),
         build_fault_step(2.0, Pause(1)),
@@ -66,7 +66,7 @@ def test_story_keeps_the_last_of_equal_faults_and_all_different_ones() -> None:
     assert lines == [f"  2.000 s  {Pause(1)}", f"  3.000 s  {Pause(2)}"]
 
 
-def test_long_story_keeps_its_beginning_and_its_end() -> None:
+def test_long_event_history_is_shortened_to_its_beginning_and_end() -> None:
     """Of 100 elections the last ones count; the record must be introduced anyway."""
     elections = [
         step(5.0 + number, "elected", number % 2 + 1, partition=PLACE, epoch=number + 2)
@@ -78,7 +78,7 @@ def test_long_story_keeps_its_beginning_and_its_end() -> None:
     assert lines[-2].startswith("104.000 s")
 
 
-def test_first_lost_record_is_found() -> None:
+def test_first_lost_record_is_identified_from_the_recorded_events() -> None:
     """It was acknowledged, and its leader does not have it any more."""
     lost = find_ack_of_lost_record(LIFE)
     assert lost is not None
@@ -89,7 +89,7 @@ def test_first_lost_record_is_found() -> None:
     assert find_ack_of_lost_record([each._replace(text="") for each in LIFE]) is None
 
 
-def test_story_of_a_down_broker_starts_at_its_final_outage() -> None:
+def test_event_history_of_a_down_broker_starts_at_its_final_outage() -> None:
     """Restarts that worked come before the outage; further failures add nothing."""
     steps = [
         build_fault_step(1.0, Crash(1)),
@@ -111,7 +111,7 @@ def test_story_of_a_down_broker_starts_at_its_final_outage() -> None:
     ]
 
 
-def test_story_of_a_transaction_starts_at_the_end_of_the_previous_one() -> None:
+def test_event_history_of_a_transaction_starts_at_the_end_of_the_previous_one() -> None:
     states = ["Empty", "Ongoing", "PrepareCommit", "CompleteCommit", "Ongoing", "Ongoing"]
     steps = [
         step(float(number), "transaction", name="app", text=f"{state}, epoch 0")
@@ -123,7 +123,7 @@ def test_story_of_a_transaction_starts_at_the_end_of_the_previous_one() -> None:
     ]
 
 
-def test_story_of_a_group_shows_its_generations_and_commits_for_the_partition() -> None:
+def test_history_of_a_group_shows_its_generations_and_commits_for_the_partition() -> None:
     place = TopicPartition("__consumer_offsets", 0)
     steps = [
         step(1.0, "group", 1, partition=place, name="g", text="generation 1 with no members"),

@@ -50,7 +50,7 @@ async def round_trip(simulation: Simulation) -> list[Any]:
     return result
 
 
-def test_idempotent_producer_and_assigned_consumer_run() -> None:
+def test_aiokafka_producer_and_consumer_work_in_the_simulator() -> None:
     """A hundred records there and back; linger does not spin; timestamps are virtual."""
     result = run(round_trip, seed=1, topics={"t": 3})
     assert result.error is None, result.error
