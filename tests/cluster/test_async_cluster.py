@@ -160,7 +160,7 @@ async def test_deleted_topic_is_gone_everywhere() -> None:
         assert cluster.records("orders") == []
 
 
-async def test_failed_wait_shows_the_partitions() -> None:
+async def test_wait_timeout_message_shows_the_partition_states() -> None:
     """The message of a wait that failed has the brokers and the partitions."""
     async with AsyncCluster(brokers=2) as cluster:
         await cluster.create_topic("orders")
@@ -216,7 +216,7 @@ async def test_closed_cluster_refuses_connections() -> None:
             await asyncio.open_connection(host, int(port))
 
 
-async def test_same_seed_gives_the_same_placement() -> None:
+async def test_same_seed_gives_the_same_replica_placement() -> None:
     """Leaders are drawn from the seed."""
     drawn = []
     for _ in range(2):

@@ -94,7 +94,7 @@ def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, clie
 
 @pytest.mark.long
 @pytest.mark.parametrize("fault", ["kill", "cut-in"])
-def test_failed_controller_does_not_cost_the_leader_its_isr(failover, fault):
+def test_controller_failure_does_not_shrink_the_partition_leaders_isr(failover, fault):
     """With slow links between the other two voters, their own heartbeats would time out."""
     (row,) = failover(
         "aiokafka", "--acks=all", "--target=controller", f"--fault={fault}", virtual=True
@@ -104,14 +104,14 @@ def test_failed_controller_does_not_cost_the_leader_its_isr(failover, fault):
 
 
 @pytest.mark.long
-def test_json_reports_no_lag_that_the_run_did_not_have(failover, tmp_path):
+def test_failover_json_report_contains_no_spurious_lag(failover, tmp_path):
     """The followers of a leader that is alone are cut off, not delayed."""
     failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
     assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
 
 
 @pytest.mark.long
-def test_cut_is_an_alias_of_isolate(failover):
+def test_cut_fault_is_an_alias_of_the_isolate_fault(failover):
     """Both names cause the same fault, and a row has the name that the user gave."""
     options = ("--fault=isolate,cut", "--acks=all", "--lag=0")
     rows = failover("aiokafka", *options, virtual=True)
@@ -120,7 +120,7 @@ def test_cut_is_an_alias_of_isolate(failover):
 
 
 @pytest.mark.long
-def test_config_replaces_the_sweep_of_the_same_setting(failover):
+def test_config_option_pins_a_setting_that_the_benchmark_would_vary(failover):
     """`--config` is not overridden by the default of `--min-insync-replicas`."""
     options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")
     (row,) = failover("aiokafka", *options, virtual=True)

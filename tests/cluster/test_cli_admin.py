@@ -63,7 +63,7 @@ def test_group_is_reset_described_and_deleted(cluster: Cluster, cli: Cli) -> Non
 
 
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_group_with_a_member_is_shown_but_not_changed(
+def test_active_group_can_be_described_but_not_modified(
     cluster: Cluster, cli: Cli, protocol: str
 ) -> None:
     client = pytest.importorskip("confluent_kafka")
@@ -109,7 +109,9 @@ def test_invalid_alteration_changes_nothing(cli: Cli) -> None:
 
 
 @pytest.mark.long
-def test_commands_outlast_the_failover_of_the_first_broker(cluster: Cluster, cli: Cli) -> None:
+def test_admin_commands_keep_working_during_a_failover_of_the_first_broker(
+    cluster: Cluster, cli: Cli
+) -> None:
     cli("groups reset billing --to 3 --topic orders")
     cluster.move_coordinator(group="billing", to=1)
     cluster.crash(1)
@@ -119,7 +121,7 @@ def test_commands_outlast_the_failover_of_the_first_broker(cluster: Cluster, cli
     assert "cannot be emptied" in cli("topics empty __consumer_offsets", 1)
 
 
-async def test_routes_empty_and_extend_a_topic_and_delete_a_group() -> None:
+async def test_http_routes_purge_a_topic_add_partitions_and_delete_a_group() -> None:
     async with serving(1) as api:
         cluster = api.cluster
         await cluster.create_topic("orders", config={"cleanup.policy": "compact"})

@@ -77,7 +77,7 @@ sys.exit("served" if client.recv(1) else "closed")
         ("1.0", "--config: version must be"),
     ],
 )
-def test_old_client_needs_an_old_release(
+def test_check_accepts_removed_api_versions_only_when_emulating_an_old_release(
     release: str, complaint: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Kafka 4.0 has removed CreateTopics v1, which old releases of Faust send."""
@@ -98,7 +98,7 @@ def test_last_output_of_a_program_that_ends_is_shown(
 
 @pytest.mark.long
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_signal_also_ends_what_the_program_has_started(
+def test_signal_to_check_also_stops_the_programs_child_processes(
     tmp_path: Path, number: signal.Signals
 ) -> None:
     """A reader of the pipe sees its end when all processes that can write to it have ended."""

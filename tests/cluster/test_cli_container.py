@@ -112,7 +112,7 @@ def test_single_node_without_a_volume_is_in_memory(
         ("1@a:9093,2@b:9093", ("orders",), "", None),
     ],
 )
-def test_container_with_a_volume_runs_as_a_cluster_or_a_single_node(
+def test_container_chooses_cluster_or_single_node_mode_from_its_voters_and_volume(
     voters: str,
     topics: tuple[str, ...],
     file: str,

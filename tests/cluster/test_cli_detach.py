@@ -83,7 +83,7 @@ def test_down_does_not_kill_a_process_that_reused_the_clusters_pid(shop: Project
     assert other.returncode == 0
 
 
-def test_cluster_exits_with_its_owner(shop: Project) -> None:
+def test_detached_cluster_exits_when_its_owner_process_does(shop: Project) -> None:
     with subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE) as owner:
         shop.up(f"--brokers 1 --exit-with {owner.pid}")
         process = cluster_process(shop)
@@ -92,7 +92,7 @@ def test_cluster_exits_with_its_owner(shop: Project) -> None:
 
 
 @pytest.mark.long
-def test_commands_get_the_passwords_of_the_cluster(shop: Project) -> None:
+def test_cli_commands_use_the_credentials_of_the_detached_cluster(shop: Project) -> None:
     options = "--brokers 1 --security sasl_plaintext --schema-registry-port 0"
     shop.up(options, MINIKAFKA_HTTP_TOKEN="s3/cret")
     (shop.folder / "count.avsc").write_text('"int"')

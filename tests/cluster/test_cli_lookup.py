@@ -49,7 +49,7 @@ def subjects(url: str) -> list[str]:
         return json.load(response)
 
 
-def test_default_addresses_are_used_only_for_their_own_brokers(
+def test_default_http_addresses_are_refused_if_they_belong_to_another_cluster(
     default: Cluster,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -66,7 +66,7 @@ def test_default_addresses_are_used_only_for_their_own_brokers(
     assert subjects(default.schema_registry_url) == ["own-value"]
 
 
-def test_http_api_in_the_environment_leads_to_its_brokers_and_registry(
+def test_brokers_and_registry_are_discovered_from_the_http_url_in_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with Cluster(1, schema_registry=True) as other, HttpServer(other) as server:
@@ -114,7 +114,7 @@ def test_wait_repeats_its_request_until_the_cluster_has_started(
         assert main([*command, "--timeout", "60"]) == 0
 
 
-def test_next_default_port_is_used_only_if_it_belongs_to_broker_2(
+def test_cli_falls_back_to_the_next_port_only_if_broker_2_listens_there(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     with consecutive_ports(3) as port:

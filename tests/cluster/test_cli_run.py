@@ -87,7 +87,9 @@ def test_missing_program_exits_with_127() -> None:
 
 
 @pytest.mark.long
-def test_input_is_read_back_with_the_settings_for_sasl(tmp_path: Path) -> None:
+def test_preloaded_input_can_be_consumed_with_the_exported_sasl_settings(
+    tmp_path: Path,
+) -> None:
     """Lines keep their order beyond one batch, and consumed records keep all that they have."""
     values = [f"value {number} ü" for number in range(12_000)]
     (tmp_path / "lines").write_text("\r\n".join(values), "utf-8-sig")

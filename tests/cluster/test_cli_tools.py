@@ -226,7 +226,7 @@ def test_consumed_json_is_produced_unchanged(
     assert contents(cluster, copy) == contents(cluster, source)
 
 
-def test_partition_of_a_dump_applies_only_to_its_own_topic(
+def test_dumped_partition_number_is_reused_only_when_producing_to_the_same_topic(
     cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None]
 ) -> None:
     cluster.create_topic("placed", partitions=5)

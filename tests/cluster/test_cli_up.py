@@ -76,7 +76,7 @@ def test_topics_exist_before_up_prints_its_addresses() -> None:
     )
 
 
-def test_port_in_use_is_one_line_and_exit_code_1() -> None:
+def test_port_in_use_prints_one_line_and_exit_code_1() -> None:
     """A second cluster on the same ports is refused before it begins."""
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -89,7 +89,7 @@ def test_port_in_use_is_one_line_and_exit_code_1() -> None:
     assert complaints == f"minikafka up: {said}\n"
 
 
-def test_topic_that_is_refused_is_one_line_and_exit_code_1() -> None:
+def test_rejected_topic_prints_a_one_line_error_and_exits_with_1() -> None:
     with up("--port", "0", "--brokers", "1", "--topic", "orders:1:2") as process:
         output, complaints = process.communicate()
     assert (process.returncode, output) == (1, "")
@@ -99,7 +99,7 @@ def test_topic_that_is_refused_is_one_line_and_exit_code_1() -> None:
     assert complaints.count("\n") == 1
 
 
-def test_second_line_is_the_url_of_the_http_api() -> None:
+def test_up_prints_the_http_api_url_on_its_second_line() -> None:
     """It answers there, at once; after a signal the port is free and nothing was complained of."""
     with up("--port", "0", "--brokers", "1", "--http-port", "0") as process:
         first, second = lines_of(process)
@@ -116,7 +116,7 @@ def test_second_line_is_the_url_of_the_http_api() -> None:
             socket.create_connection(each)
 
 
-def test_http_port_in_use_is_refused_where_it_was_asked_for() -> None:
+def test_up_fails_if_an_explicitly_requested_http_port_is_in_use() -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -194,7 +194,7 @@ def test_import_that_fails_has_exit_code_1(
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="limits another process's memory")
-def test_lack_of_memory_is_one_line_and_exit_code_1() -> None:
+def test_out_of_memory_prints_a_one_line_error_and_exits_with_1() -> None:
     """A request that does not fit into memory; otherwise each one would print a traceback."""
     with up("--port", "0", "--brokers", "1", "--http-port", "off") as process:
         [address] = parse_bootstrap_servers(lines_of(process)[0].partition("=")[2])
@@ -212,7 +212,9 @@ def test_lack_of_memory_is_one_line_and_exit_code_1() -> None:
 @pytest.mark.long
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no /dev/full")
 @pytest.mark.parametrize("arguments", [["--version"], ["matrix", "--help"]], ids=" ".join)
-def test_full_disk_under_the_output_is_one_line_and_exit_code_1(arguments: list[str]) -> None:
+def test_output_to_a_full_disk_prints_a_one_line_error_and_exits_with_1(
+    arguments: list[str],
+) -> None:
     """No traceback, and nothing from Python when it exits."""
     with open("/dev/full", "w") as full:
         done = subprocess.run(

@@ -38,7 +38,7 @@ async def test_slow_link_delays_one_client_in_both_directions() -> None:
         await fast.close()
 
 
-async def test_cut_client_gets_its_answer_after_heal() -> None:
+async def test_partitioned_client_gets_its_response_after_the_network_heals() -> None:
     """Data on a cut link is late, not lost; a client that gives up first gets nothing."""
     async with AsyncCluster(1) as cluster:
         app, hasty = await connect(cluster, "app"), await connect(cluster, "hasty")
@@ -69,7 +69,7 @@ async def test_cut_client_gets_its_answer_after_heal() -> None:
         (lambda c: c.network.partition("app", ["app"]), "name a broker at one end"),
     ],
 )
-async def test_endpoint_that_does_not_exist_is_refused(
+async def test_link_fault_for_an_unknown_endpoint_is_rejected(
     call: Callable[[AsyncCluster], Any], message: str
 ) -> None:
     """A test with a typing mistake would break nothing, and pass."""

@@ -13,7 +13,7 @@ from tests.support.http_api import serving
 WEEK_MS = 7 * 86_400_000
 
 
-async def test_seven_days_of_retention_pass_and_no_leader_changes() -> None:
+async def test_advancing_the_clock_seven_days_expires_records_without_leader_changes() -> None:
     """Brokers would need a million heartbeats in that time."""
     async with AsyncCluster(3) as cluster:
         await cluster.create_topic("orders", partitions=3, config={"retention.ms": WEEK_MS})
@@ -59,7 +59,7 @@ async def test_record_written_after_a_clock_advance_gets_its_full_retention() ->
 
 
 @pytest.mark.long
-async def test_paused_follower_does_not_hold_up_an_advance() -> None:
+async def test_paused_follower_does_not_hold_up_a_clock_advance() -> None:
     """The clock waits for it no longer than its patience."""
     async with AsyncCluster(3) as cluster:
         await cluster.create_topic("orders", config={"retention.ms": 60_000})
@@ -80,7 +80,7 @@ def test_synchronous_cluster_can_advance_its_clock() -> None:
             cluster.clock.advance()
 
 
-def test_clock_of_a_cluster_that_is_not_started_is_refused() -> None:
+def test_using_the_clock_before_the_cluster_starts_is_an_error() -> None:
     with pytest.raises(RuntimeError, match="the cluster is not started"):
         _ = AsyncCluster().clock
 

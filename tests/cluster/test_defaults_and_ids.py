@@ -17,7 +17,7 @@ def changed(config: BrokerConfig) -> set[str]:
     return {name for name, text in KAFKAS.items() if config.text(name) != text} - {"broker.id"}
 
 
-def test_kafkas_defaults_leave_every_config_alone() -> None:
+def test_defaults_kafka_option_overrides_no_broker_config() -> None:
     """Only the given config differs, in a cluster and in a simulation."""
     given = {"num.partitions": 2}
     assert changed(AsyncCluster(1, given, defaults="Kafka")._brokers.configs[1]) == {
@@ -32,7 +32,7 @@ def test_kafkas_defaults_leave_every_config_alone() -> None:
     assert sim.run(scenario, seed=0, defaults="kafka").value == set()
 
 
-def test_kafkas_defaults_have_kafkas_bounds() -> None:
+def test_defaults_kafka_option_enforces_kafkas_minimum_heartbeat_interval() -> None:
     """A heartbeat that only the shorter defaults allow is refused."""
     given = {"group.consumer.heartbeat.interval.ms": 500}
     GroupLimits.of(AsyncCluster(1, given)._brokers.configs[1])
@@ -99,7 +99,7 @@ def test_first_broker_has_the_given_port(first: int) -> None:
         ({"node.id": 0, "broker.id": 1}, "same value"),
     ],
 )
-def test_invalid_id_is_refused(given: dict[str, str | int], message: str) -> None:
+def test_invalid_broker_id_is_refused(given: dict[str, str | int], message: str) -> None:
     """No id is dropped silently."""
     with pytest.raises(ConfigError, match=message):
         Cluster(1, given)

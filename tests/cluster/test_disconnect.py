@@ -150,7 +150,7 @@ def test_requests_reset_the_idle_timeout_and_clock_advances_do_not_trigger_it():
 
 
 @pytest.mark.parametrize(("how", "word"), [("close", "closed"), ("reset", "reset")])
-def test_disconnect_works_in_a_simulation_and_appears_in_its_story(how, word):
+def test_disconnect_works_in_a_simulation_and_appears_in_the_event_history(how, word):
     """The name of the client's host stands for the client."""
 
     async def scenario(s):

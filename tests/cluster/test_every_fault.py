@@ -223,7 +223,7 @@ def change_brokers(target: Target) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("way", ["method", "route", "command"])
-def test_each_fault_and_wait_has_its_effect(way: str) -> None:
+def test_every_fault_and_wait_method_works_on_a_running_cluster(way: str) -> None:
     """No fault or wait is left out."""
     with target_of(way) as target:
         target.up.ask("/v1/topics", {"name": "orders"})

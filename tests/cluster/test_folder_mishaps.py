@@ -98,7 +98,7 @@ def first_days(tmp_path_factory):
         )
     ],
 )
-def test_mistake_in_one_brokers_folder_loses_no_records_offsets_or_schemas(
+def test_file_damage_in_one_brokers_folder_loses_no_records_offsets_or_schemas(
     first_days, tmp_path, capfd, mistake, ending, victim, min_isr
 ):
     """If the start is refused, the test does what the message says."""

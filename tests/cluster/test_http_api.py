@@ -250,7 +250,7 @@ async def test_starting_a_running_broker_is_409_and_an_unknown_broker_is_404() -
 
 
 @pytest.mark.long
-async def test_topic_without_a_majority_of_voters_names_those_that_are_down() -> None:
+async def test_topic_request_without_a_quorum_names_the_voters_that_are_down() -> None:
     """The message says which brokers to start."""
     async with serving(3, {**FAST, "request.timeout.ms": 500}) as api:
         for broker in (2, 3):
@@ -281,7 +281,7 @@ async def test_cluster_without_a_running_broker_is_still_shown() -> None:
 
 
 @pytest.mark.long
-async def test_links_are_cut_and_healed() -> None:
+async def test_network_links_can_be_cut_and_healed_over_http() -> None:
     """A broker that is cut off leaves the ISR, and comes back after the heal."""
     config = {**FAST, "replica.lag.time.max.ms": 1_000}
     async with serving(3, config) as api:

@@ -112,7 +112,7 @@ def test_decoding_does_not_create_the_schemas_topic():
         assert [each["name"] for each in ask(f"{server.url}/v1/topics")["topics"]] == ["plain"]
 
 
-def test_schema_in_a_header_is_found(served):
+def test_record_is_decoded_with_the_schema_referenced_in_its_header(served):
     """The header has the GUID, and for Protobuf the path of the message."""
     from google.protobuf.api_pb2 import Method
 
@@ -132,7 +132,7 @@ def test_schema_in_a_header_is_found(served):
     assert found == ['"Müller"', '{"name":"a"}', '"raw"']
 
 
-def test_written_record_is_read_by_confluent_and_found_by_its_decoded_text(served):
+def test_record_produced_over_http_is_confluent_readable_and_searchable_as_text(served):
     """The number and the symbol are not in the bytes as text."""
     kafka, client, url = served
     fields = [{"name": "cents", "type": "long"}, {"name": "size", "type": FIELDS["size"][0]}]

@@ -77,7 +77,7 @@ async def test_offsets_option_streams_replica_offsets_instead_of_watermarks() ->
             assert (await anext(plain))[0] == "watermark"
 
 
-async def test_hello_event_lists_existing_network_cuts() -> None:
+async def test_first_stream_event_lists_existing_network_cuts() -> None:
     async with serving(3) as api:
         for body in ({"a": [1], "b": [2, 3], "oneway": True}, {"a": [1], "b": [2]}):
             await api.post("/v1/network/partition", body)
@@ -87,7 +87,7 @@ async def test_hello_event_lists_existing_network_cuts() -> None:
             await api.post("/v1/network/heal")
 
 
-async def test_faults_from_python_are_events() -> None:
+async def test_faults_injected_from_python_appear_in_the_http_event_stream() -> None:
     """A listener gets their words, and a later listener gets the cuts."""
     async with serving(3) as api, api.session.get("/v1/events") as response:
         stream = events(response)
@@ -102,7 +102,7 @@ async def test_faults_from_python_are_events() -> None:
         assert sorted(cuts) == [[1, 2], [2, 1], [2, 3], [3, 2]]
 
 
-async def test_past_events_come_before_hello() -> None:
+async def test_event_stream_replays_past_events_before_its_hello_event() -> None:
     """Only if they are asked for. No client has to listen while they happen."""
     async with serving(1) as api:
         await api.get("/v1/cluster")

@@ -230,7 +230,7 @@ async def test_connection_accepted_during_shutdown_is_closed(turns: int) -> None
 
 
 @pytest.mark.long
-async def test_server_closes_beside_a_client_that_does_not_read() -> None:
+async def test_server_shutdown_does_not_wait_for_a_client_that_stopped_reading() -> None:
     """Its response stays in the buffers, and must not hold up the end."""
     async with serving() as api:
         await api.cluster.create_topic("orders")
@@ -246,7 +246,7 @@ async def test_server_closes_beside_a_client_that_does_not_read() -> None:
             await asyncio.wait_for(api.server.close(), 50)  # aiohttp itself waits for 60 s
 
 
-async def test_waiting_request_ends_with_its_connection() -> None:
+async def test_pending_http_request_is_cancelled_when_its_connection_closes() -> None:
     """It would otherwise count as a connection until its time is over."""
     async with serving(limits=Limits(connections=1)) as api:
         await api.cluster.create_topic("orders")
@@ -259,7 +259,7 @@ async def test_waiting_request_ends_with_its_connection() -> None:
         await api.cluster.wait_until(lambda: not server.connections)
 
 
-async def test_port_in_use_is_an_error_and_nothing_is_left() -> None:
+async def test_port_in_use_is_an_error_and_leaks_no_resources() -> None:
     async with AsyncCluster(1) as cluster, api_of(cluster) as one:
         other = HttpServer(cluster, port=one.server.port)
         with pytest.raises(OSError, match="in use"):

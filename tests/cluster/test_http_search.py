@@ -96,7 +96,9 @@ async def test_each_search_finds_each_of_its_records_once_and_in_order(
         (".*", []),
     ],
 )
-async def test_text_is_found_as_the_console_shows_it(text: str, offsets: list[int]) -> None:
+async def test_search_matches_record_text_as_the_console_displays_it(
+    text: str, offsets: list[int]
+) -> None:
     """Letter case, the escapes of JSON and bytes around a text do not hide it."""
     async with serving() as api:
         await api.cluster.create_topic("orders")
@@ -200,7 +202,7 @@ async def test_invalid_search_request_is_refused() -> None:
             assert (await api.post(PATH, body)).status == 404
 
 
-async def test_brokers_run_while_one_large_batch_is_searched(
+async def test_searching_a_large_batch_does_not_block_the_brokers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """No turn of the event loop parses or compares more than a few hundred records."""

@@ -56,7 +56,7 @@ async def test_offsets_are_reset_as_by_kafkas_tool() -> None:
 
 
 @pytest.mark.client
-async def test_consumer_continues_at_the_new_offset_and_prevents_a_reset() -> None:
+async def test_consumer_resumes_at_the_reset_offset_and_blocks_further_resets() -> None:
     """Kafka allows a reset only for a group without members."""
     from aiokafka import AIOKafkaConsumer
 
@@ -150,7 +150,7 @@ async def test_acls_are_listed() -> None:
 
 
 @pytest.mark.long
-async def test_each_fault_of_a_broker_has_a_button_that_works_in_its_states() -> None:
+async def test_each_broker_fault_button_works_in_the_broker_states_that_offer_it() -> None:
     """The buttons have the names of `minikafka.faults`."""
     async with serving(4) as api:
         faults = (await api.get("/v1/broker-faults")).value["faults"]

@@ -21,7 +21,7 @@ async def test_cluster_returns_to_a_snapshot() -> None:
         assert (await api.post("/v1/topics", {"name": "orders"})).status == 201
 
 
-async def test_connections_stay_only_with_keep_clients() -> None:
+async def test_restore_keeps_client_connections_only_with_the_keep_clients_option() -> None:
     """The query has the argument of `restore`."""
     async with serving() as api:
         await api.post("/v1/snapshots")

@@ -46,7 +46,7 @@ def test_synchronous_cluster_is_served_from_another_event_loop() -> None:
         assert asyncio.run(statuses(cluster)) == [200, 200, 200, 200]
 
 
-def test_cluster_closes_its_server() -> None:
+def test_closing_the_cluster_closes_its_http_server() -> None:
     """The port ends with the loop of the cluster, and a later close has no effect."""
     cluster = Cluster(brokers=1)
     cluster.start()

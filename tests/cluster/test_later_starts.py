@@ -64,7 +64,7 @@ def test_records_survive_emptying_each_brokers_folder_in_turn(tmp_path):
         assert values(tmp_path) == [b"a"]
 
 
-def test_voter_that_was_down_and_old_backup_do_not_outvote_the_best_copy(tmp_path):
+def test_topic_survives_when_two_of_three_voters_restart_with_stale_metadata(tmp_path):
     """Only broker 3 still knows the topic."""
     data = tmp_path / "data"
     with Cluster(data=data):
@@ -80,7 +80,7 @@ def test_voter_that_was_down_and_old_backup_do_not_outvote_the_best_copy(tmp_pat
 
 
 @pytest.mark.long
-def test_injected_faults_skip_the_replica_comparison_and_lose_records(tmp_path):
+def test_replacing_the_disk_of_the_last_isr_member_loses_its_records(tmp_path):
     """The last in-sync replica leads with its new disk, also in a cluster that began from files."""
     filled(tmp_path, voters=1)
     with Cluster(data=tmp_path) as cluster:
@@ -99,7 +99,7 @@ def test_injected_faults_skip_the_replica_comparison_and_lose_records(tmp_path):
     ("lost", "advice"),
     [("broker-1/*", "restore their directories"), ("*/*/*.log", "gitignore")],
 )
-def test_lost_metadata_is_refused_until_it_is_restored(tmp_path, lost, advice):
+def test_start_without_the_metadata_log_fails_until_the_log_is_restored(tmp_path, lost, advice):
     """Broker 1 is the only voter."""
     data = tmp_path / "data"
     filled(data, 2)
@@ -116,7 +116,7 @@ def test_lost_metadata_is_refused_until_it_is_restored(tmp_path, lost, advice):
 @pytest.mark.parametrize(
     "moved", ["broker-1", "broker-1/orders-0", f"broker-1/orders-0/{0:020}.log"]
 )
-def test_files_behind_a_link_are_read_and_deleted(tmp_path, moved):
+def test_files_behind_a_symlink_are_read_and_deleted(tmp_path, moved):
     """While the target is missing, the start is refused."""
     data, target = tmp_path / "data", tmp_path / "elsewhere"
     filled(data, 1)
@@ -135,7 +135,7 @@ def test_files_behind_a_link_are_read_and_deleted(tmp_path, moved):
 
 @posix
 @pytest.mark.parametrize("target", ["broker-2/orders-0", "nowhere"])
-def test_unusable_link_is_refused_until_it_is_removed(tmp_path, target):
+def test_unusable_symlink_prevents_startup_until_it_is_removed(tmp_path, target):
     """The broker then copies the partition."""
     filled(tmp_path)
     shutil.rmtree(link := tmp_path / "broker-1/orders-0")
@@ -147,7 +147,7 @@ def test_unusable_link_is_refused_until_it_is_removed(tmp_path, target):
 
 
 @pytest.mark.long
-def test_later_start_warns_about_options_that_stored_data_overrides(tmp_path, caplog):
+def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog):
     """The note about a config ends when the stored value is changed as it says."""
     filled(tmp_path)
     config = {"min.insync.replicas": 2}
@@ -210,7 +210,7 @@ def test_existing_data_in_a_folder_named_tilde_still_opens(tmp_path, monkeypatch
         assert len(cluster.records("orders")) == 1
 
 
-def test_tilde_is_the_home_directory(tmp_path, monkeypatch):
+def test_tilde_in_the_data_path_expands_to_the_home_directory(tmp_path, monkeypatch):
     """No shell expands it in a program."""
     for name in ("HOME", "USERPROFILE"):
         monkeypatch.setenv(name, str(tmp_path))

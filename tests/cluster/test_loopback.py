@@ -33,7 +33,7 @@ async def accepting(address: str, hosts: list[str] = BOTH) -> list[str]:
 
 
 @needs_ipv6
-async def test_every_listener_accepts_both_addresses_after_faults() -> None:
+async def test_every_listener_accepts_ipv4_and_ipv6_loopback_after_faults() -> None:
     async with AsyncCluster(schema_registry=True) as cluster, HttpServer(cluster) as server:
         brokers = cluster.bootstrap_servers.split(",")
         await cluster.crash(2)

@@ -18,7 +18,7 @@ def test_request_percentage_quota_throttles_a_client() -> None:
         assert client.send(LIST_GROUPS, 4).throttle_time == timedelta(seconds=1)
 
 
-def test_advanced_clock_ends_the_wait_of_a_throttled_client() -> None:
+def test_clock_advance_ends_a_clients_throttle_delay() -> None:
     with Cluster(brokers=1) as cluster, RawClient.to(cluster.bootstrap_servers) as client:
         cluster.set_quotas(client_id=CLIENT_ID, controller_mutation_rate=0.001)
         topic = {"name": "a", "num_partitions": 1, "replication_factor": 1}

@@ -112,7 +112,7 @@ async def test_wait_in_sync_timeout_names_the_missing_replica() -> None:
             await cluster.wait_in_sync("orders", timeout=0)
 
 
-async def test_failure_shows_own_topics_and_hides_internal_ones() -> None:
+async def test_wait_timeout_message_lists_user_topics_but_not_internal_ones() -> None:
     """The fifty partitions of __consumer_offsets would bury the test's topic."""
     async with AsyncCluster(brokers=1) as cluster:
         await cluster.create_topic("orders")

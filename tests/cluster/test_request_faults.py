@@ -117,7 +117,9 @@ def fetching(session_id: int, epoch: int, *partitions: int) -> FetchRequest:
     )
 
 
-async def test_fetch_session_survives_an_error_of_a_partition_that_it_does_not_name() -> None:
+async def test_fetch_session_survives_an_injected_error_on_a_partition_not_in_the_request() -> (
+    None
+):
     """The next fetch of the session gets the records."""
     async with one_broker() as (cluster, client):
         await produce(client, 0, 1)
@@ -262,7 +264,7 @@ async def test_failed_metadata_request_still_names_the_brokers() -> None:
         assert [each.error_code for each in answer.topics] == [ErrorCode.LEADER_NOT_AVAILABLE]
 
 
-async def test_held_request_takes_effect_when_the_rule_ends() -> None:
+async def test_held_request_is_processed_when_its_fault_rule_is_removed() -> None:
     """The request after it on the same connection waits, too, and another client does not."""
     async with one_broker() as (cluster, client):
         other = await connect(cluster, "other")
@@ -276,7 +278,7 @@ async def test_held_request_takes_effect_when_the_rule_ends() -> None:
         await other.close()
 
 
-async def test_throttled_client_gets_its_answer_and_then_waits() -> None:
+async def test_throttled_client_gets_its_response_before_its_next_request_is_delayed() -> None:
     """The response has the throttle time, and the broker reads nothing more meanwhile."""
     async with one_broker() as (cluster, client):
         loop = asyncio.get_running_loop()

@@ -168,7 +168,7 @@ async def test_snapshot_needs_a_majority_of_voters() -> None:
             await cluster.snapshot()
 
 
-def test_synchronous_cluster_restores() -> None:
+def test_synchronous_cluster_restores_a_snapshot() -> None:
     with Cluster(brokers=1) as cluster:
         snapshot = cluster.snapshot()
         cluster.create_topic("orders")

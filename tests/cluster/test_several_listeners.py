@@ -93,7 +93,7 @@ async def test_describe_quorum_lists_all_listeners_of_a_voter() -> None:
         assert [each.name for each in voter.listeners] == list(cluster.listeners)
 
 
-def test_addresses_stay_while_brokers_stop_and_start() -> None:
+def test_listener_addresses_stay_the_same_across_broker_restarts() -> None:
     """Ports that the system has chosen belong to their listeners."""
     with Cluster(2, CONFIG) as cluster:
         internal, external = map(cluster.addresses, cluster.listeners)

@@ -127,7 +127,9 @@ def test_imported_data_and_certificate_authority_survive_a_restart(tmp_path: Pat
 
 
 @pytest.mark.long
-def test_input_fills_a_topic_once(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_input_option_does_not_reload_a_stored_topic_on_restart(
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
+) -> None:
     """`--input` is reloaded only if it was unfinished; `--topic` changes no stored topic."""
     data, lines = tmp_path / "data", tmp_path / "lines"
     lines.write_text("a\nb\n", "utf-8")
@@ -158,7 +160,7 @@ def test_input_fills_a_topic_once(tmp_path: Path, capfd: pytest.CaptureFixture[s
 @pytest.mark.parametrize(
     "advice", ["restore cluster.json", "restore broker-2", "empty broker-2"]
 )
-def test_advice_about_a_damaged_folder_loses_no_record(tmp_path, advice):
+def test_following_the_advice_for_a_damaged_folder_loses_no_record(tmp_path, advice):
     """The backup is older than the last record, which at least two replicas have."""
     data, backup = tmp_path / "data", tmp_path / "backup"
     action, name = advice.split()

@@ -75,7 +75,7 @@ def test_call_on_a_closed_cluster_raises() -> None:
         cluster.create_topic("orders")
 
 
-def test_handles_from_before_the_start_work_afterwards() -> None:
+def test_handles_obtained_before_the_cluster_starts_work_afterwards() -> None:
     """A program may keep the clock, the network and a broker of a cluster that is not started."""
     cluster = Cluster(1)
     clock, network, broker = cluster.clock, cluster.network, cluster.broker(1)
@@ -86,7 +86,7 @@ def test_handles_from_before_the_start_work_afterwards() -> None:
         assert cluster.controller() is None
 
 
-async def test_handle_of_a_broker_calls_the_methods_of_a_subclass() -> None:
+async def test_broker_handle_calls_methods_overridden_in_a_cluster_subclass() -> None:
     """An override gets only the arguments that the caller gave, so it need not know newer ones."""
     calls = []
 

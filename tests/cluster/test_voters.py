@@ -127,7 +127,7 @@ async def test_removing_the_last_voter_or_a_non_voter_is_refused() -> None:
         (1, [1], [], "(voters up: none; down: 1); start 1 more voter"),
     ],
 )
-async def test_change_without_a_majority_names_the_voters_that_are_down(
+async def test_voter_change_without_a_majority_names_the_voters_that_are_down(
     voters: int, crashed: list[int], paused: list[int], message: str
 ) -> None:
     """Each method that needs the controller raises the broker's error code with this message."""
@@ -176,7 +176,7 @@ async def test_admin_operations_succeed_while_any_one_broker_is_unreachable(
         await cluster.wait_until(lambda: list(returned.image.topics) == ["orders"])
 
 
-async def test_error_keeps_its_message_while_most_voters_are_up() -> None:
+async def test_timeout_is_not_blamed_on_a_lost_quorum_while_most_voters_are_up() -> None:
     """A controller that is slow or moves is another problem, even if a voter is down."""
     async with AsyncCluster(3, SMALL, seed=1) as cluster:
         await cluster.crash(3)

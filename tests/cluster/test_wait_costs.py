@@ -191,7 +191,7 @@ def test_groups_of_a_crashed_coordinator_are_not_reported_as_absent(kafka):
 
 @pytest.mark.parametrize("api", ["OffsetFetch", "DescribeGroups"])
 @pytest.mark.kafka(brokers=1, topics=["orders"])
-def test_error_code_does_not_look_like_an_empty_group(kafka, api):
+def test_coordinator_error_is_not_reported_as_an_empty_group(kafka, api):
     commit_offset(kafka, "billing", "orders", 0)
     kafka.fail_next(api, "COORDINATOR_LOAD_IN_PROGRESS")
     with (

@@ -134,7 +134,7 @@ def existing(cluster: Cluster) -> Iterator[ExistingCluster]:
         ),
     ],
 )
-async def test_existing_cluster_checks_the_same_types(
+async def test_external_cluster_client_validates_argument_types_like_the_embedded_one(
     cluster: Cluster,
     existing: ExistingCluster,
     method: str,

@@ -231,7 +231,7 @@ def check(folder, mishap, victim, ending, min_isr, orders):
         if ending != "kill" or not mishap.endswith(".kafka_cleanshutdown")
     ],
 )
-def test_file_mishap_on_one_broker_loses_no_data_in_any_start_order(
+def test_accidental_file_change_on_one_broker_loses_no_data_in_any_start_order(
     tmp_path, mishap, ending, victim, min_isr
 ):
     """The brokers of one process close and start at once; separate ones stop and start in turn."""
@@ -241,7 +241,7 @@ def test_file_mishap_on_one_broker_loses_no_data_in_any_start_order(
 
 @pytest.mark.long
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_file_mistake_on_the_last_broker_to_start_loses_no_data(tmp_path, mistake):
+def test_accidental_file_change_on_the_last_broker_to_start_loses_no_data(tmp_path, mistake):
     """After a kill, the controller elects the broker that registers last."""
     check(tmp_path, mistake, 3, "kill", 1, [BROKERS])
 
@@ -270,7 +270,7 @@ def test_empty_voter_does_not_elect_a_controller_with_stale_metadata(order, opti
 
 
 @pytest.mark.parametrize("compares", [True, False])
-def test_unverified_log_still_waits_after_a_clean_restart_unless_comparison_is_off(compares):
+def test_restarted_empty_replica_causes_no_loss_if_replica_comparison_is_enabled(compares):
     """The empty broker is elected and stopped before the other replica returns."""
 
     async def scenario(s):

@@ -101,7 +101,7 @@ def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     ("application", "transactions", "ignores_copies"),
     [("reads_uncommitted", True, False), ("deduplicates_in_memory", False, True)],
 )
-def test_baseline_run_detects_transactions_and_deduplication(
+def test_fault_free_run_detects_transactions_and_deduplication(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
     options = CheckOptions(application=f"{FAULTY}:{application}", records=10)

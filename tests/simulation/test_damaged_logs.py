@@ -138,7 +138,7 @@ def test_compacted_log_is_repaired(position: int, memory: int | None) -> None:
 
 @pytest.mark.long
 @SMALL_AND_LARGE
-def test_hole_without_a_copy_is_reported_once_by_leader_and_follower(
+def test_unrepairable_log_range_is_logged_once_by_leader_and_follower(
     memory: int | None, said: pytest.LogCaptureFixture
 ) -> None:
     """The leader names the file and the command, and the follower says why it stays behind."""
@@ -192,7 +192,7 @@ def test_repair_accepts_good_copies_of_adjacent_damaged_batches_with_different_e
     assert outcome(scenario, None) == VALUES[:4]
 
 
-def test_follower_with_a_hole_and_missing_records_rejoins_the_isr() -> None:
+def test_follower_with_a_damaged_range_and_missing_records_rejoins_the_isr() -> None:
     """It starts from the beginning, so no repair of the hole will ever release it."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:

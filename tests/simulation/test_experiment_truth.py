@@ -101,7 +101,7 @@ config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
         ),
     ],
 )
-def test_experiment_reports_the_true_cause_and_a_fix_that_works(text, kinds):
+def test_experiment_reports_the_true_cause_of_an_anomaly_and_a_fix_that_works(text, kinds):
     truth = Truth(experiment_of(text))
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
     assert [each.kind for each in truth.row.causes] == kinds
@@ -148,7 +148,7 @@ faults = [
 
 @pytest.mark.long
 @pytest.mark.parametrize("state", PAUSES)
-def test_pause_is_explained_by_the_state_of_the_cluster(state):
+def test_experiment_explains_a_traffic_pause_by_the_state_of_the_cluster(state):
     truth = Truth(experiment_of(PAUSES[state]))
     assert truth.differences() == []
     causes = " ".join(stall.cause for stall in truth.row.stalls)
@@ -166,13 +166,15 @@ def test_pause_is_explained_by_the_state_of_the_cluster(state):
         ("broker 2 had been replaced", "waited for its ISR to shrink"),
     ],
 )
-def test_cross_check_detects_a_wrong_cause_of_a_pause(monkeypatch, state, wrong):
+def test_simulator_detects_an_experiment_misreporting_the_cause_of_a_pause(
+    monkeypatch, state, wrong
+):
     monkeypatch.setattr(pauses.PauseCauses, "_explain_unavailability", lambda *_: wrong)
     assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())
 
 
 @pytest.mark.long
-def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypatch):
+def test_simulator_detects_losses_counted_before_replication_finishes(monkeypatch):
     """This planted bug reports records above the high watermark as lost."""
 
     async def settle(self):
@@ -183,7 +185,7 @@ def test_cross_check_detects_losses_counted_before_replication_finishes(monkeypa
 
 
 @pytest.mark.long
-def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
+def test_simulator_detects_an_experiment_misreporting_the_cause_of_a_loss(monkeypatch):
     """This planted bug blames an unclean election for every change of the leader."""
     election = causes.LeaderChange
     monkeypatch.setattr(
@@ -195,7 +197,7 @@ def test_cross_check_detects_a_wrong_cause_of_a_loss(monkeypatch):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "pause")])
-def test_cross_check_detects_a_wrong_cause_of_skipped_or_repeated_records(
+def test_simulator_detects_a_misreported_cause_of_skipped_or_repeated_records(
     monkeypatch, text, wrong
 ):
     real = causes._single_cause_or_unknown

@@ -54,7 +54,7 @@ def visible(s: Simulation) -> list[bytes]:
 
 @pytest.mark.long
 @pytest.mark.parametrize("version", [0, V2])
-def test_delayed_end_txn_commits_the_next_transaction_unless_version_2_fences_it(
+def test_delayed_end_txn_is_fenced_only_under_transaction_version_2(
     version: int,
 ) -> None:
 

@@ -32,14 +32,14 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
         ("acks=all,enable.idempotence=true", "response-lost", ""),
     ],
 )
-def test_matrix_outcome_of_a_fault_depends_on_the_settings(
+def test_outcome_of_a_fault_depends_on_the_settings(
     settings: str, fault: str, expected: str
 ) -> None:
     assert letters(settings, fault) == expected
 
 
 @pytest.mark.long
-def test_story_follows_the_record_with_the_worst_outcome() -> None:
+def test_fault_matrix_explains_the_record_with_the_worst_outcome() -> None:
     """It has the record's acknowledgement and its fate, among the other steps in order of time."""
     outcome = json.loads(
         run_cell(select_matrix_cells(["acks=1"], ["leader-power-loss"])[0], 0).text
@@ -50,14 +50,14 @@ def test_story_follows_the_record_with_the_worst_outcome() -> None:
     assert texts[-1] == f"in the end, {name} is not there"
 
 
-def test_matrix_cell_is_reproducible_from_its_seed() -> None:
+def test_fault_matrix_cell_is_reproducible_from_its_seed() -> None:
     [cell, *_] = select_matrix_cells(["acks=1"], ["leader-cut-off"])
     assert run_cell(cell, 3).text == run_cell(cell, 3).text
 
 
 @pytest.mark.nightly
 @pytest.mark.timeout(7200)
-def test_whole_matrix_follows_kafkas_rules() -> None:
+def test_every_fault_matrix_cell_has_the_outcome_that_kafkas_rules_predict() -> None:
     """Each outcome that must appear does, and no other, in 25 runs of each cell."""
     code = matrix(
         (), (), seeds=25, seed=None, everything=True, explain=True, as_json=False, write=None

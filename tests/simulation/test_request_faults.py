@@ -26,7 +26,7 @@ async def produce(s: sim.Simulation, count: int, *, idempotent: bool) -> None:
 
 @pytest.mark.slow
 @sim.test(seeds=3, topics={"orders": 1})
-async def test_lost_response_leaves_one_record_with_idempotence_and_two_without(
+async def test_lost_produce_response_duplicates_the_record_only_without_idempotence(
     s: sim.Simulation,
 ) -> None:
     """The producer sends the batch again, and only a sequence number identifies it."""

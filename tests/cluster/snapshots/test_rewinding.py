@@ -48,7 +48,9 @@ def test_reset_neither_opens_nor_copies_untouched_logs(kafka, monkeypatch):
     }
 
 
-def test_tests_without_kafka_share_one_snapshot(kafka, monkeypatch):
+def test_tests_that_leave_the_cluster_unchanged_need_one_snapshot_and_no_restore(
+    kafka, monkeypatch
+):
     saves = spy(monkeypatch, Snapshots, "save")
     restores = spy(monkeypatch, Snapshots, "_restore")
     resets = Resets(kafka)
@@ -96,7 +98,7 @@ def test_any_sequence_of_changes_and_restores_returns_to_the_snapshot(seed, tran
 
 
 @pytest.mark.kafka(topics=["orders"])
-def test_undone_records_do_not_return_after_a_crash(kafka):
+def test_records_removed_by_a_restore_do_not_reappear_after_a_crash(kafka):
     kafka.produce("orders", b"kept")
     snapshot = kafka.snapshot()
     kafka.produce("orders", [b"undone"] * 3)

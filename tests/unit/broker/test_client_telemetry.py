@@ -91,7 +91,7 @@ def test_invalid_telemetry_pushes_get_specific_errors() -> None:
 
 
 @pytest.mark.long
-def test_pushes_are_kept_decompressed_up_to_a_limit() -> None:
+def test_telemetry_pushes_are_stored_decompressed_up_to_a_limit() -> None:
     """The oldest push is dropped first."""
     size = client_telemetry.PUSHED_BYTES_MAX // 2
     state = ClientTelemetry(1, size, random.Random(1))

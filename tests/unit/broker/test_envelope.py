@@ -33,7 +33,7 @@ def test_envelope_round_trips_request_response_and_principal() -> None:
     assert unwrap_response(key, version, envelope) == response
 
 
-def test_error_of_the_envelope_is_raised() -> None:
+def test_error_code_in_an_envelope_response_is_raised() -> None:
     """The client gets it in the response to its own request."""
     shape = {"response_data": None, "error_code": ErrorCode.UNSUPPORTED_VERSION}
     with pytest.raises(KafkaError) as raised:

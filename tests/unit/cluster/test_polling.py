@@ -22,7 +22,7 @@ async def test_wait_returns_at_once_if_the_condition_holds() -> None:
     await Changes().wait_until(predicate_condition(lambda: True), 0.0, unused)
 
 
-async def test_change_wakes_the_waiter_in_the_same_turn() -> None:
+async def test_cluster_change_wakes_a_waiter_in_the_same_event_loop_iteration() -> None:
     """After a change the predicate is asked again without any time passing."""
     changes, seen = Changes(), [False]
     loop = asyncio.get_running_loop()
@@ -83,7 +83,7 @@ async def test_non_retriable_error_ends_the_wait() -> None:
             await Changes().wait_until(predicate_condition(failing(error)), 5.0, unused)
 
 
-async def test_failure_names_the_last_error() -> None:
+async def test_wait_timeout_message_includes_the_last_error() -> None:
     """A wait that saw only errors says which."""
 
     def condition() -> bool:
@@ -103,7 +103,9 @@ async def test_async_predicate_is_refused() -> None:
         await Changes().wait_until(predicate_condition(condition), 5.0, unused)  # type: ignore[arg-type]
 
 
-async def test_blocking_wait_in_an_event_loop_names_the_cause() -> None:
+async def test_timeout_of_a_blocking_wait_inside_an_event_loop_blames_the_blocked_loop() -> (
+    None
+):
     """The loop's own tasks stood still, which the user cannot see otherwise."""
     error = TimeoutError("timed out after 1 s: no records\norders-0: leader=1")
     first, cause, *rest = str(add_blocked_loop_hint(error)).splitlines()
@@ -113,7 +115,7 @@ async def test_blocking_wait_in_an_event_loop_names_the_cause() -> None:
     assert rest == ["orders-0: leader=1"]
 
 
-def test_blocking_wait_elsewhere_keeps_its_message() -> None:
+def test_timeout_outside_an_event_loop_gets_no_blocked_loop_hint() -> None:
     """Without an event loop in this thread there is nothing to add."""
     error = TimeoutError("timed out after 1 s: no records")
     assert add_blocked_loop_hint(error) is error
@@ -129,7 +131,7 @@ async def test_cancelled_waiter_is_forgotten() -> None:
     assert changes._waiters == []
 
 
-def test_expensive_checks_get_a_small_share_of_the_time() -> None:
+def test_expensive_wait_conditions_are_polled_less_often() -> None:
     pace = Pace()
     rests = [pace.rest_s(0.01) for _ in range(100)]
     assert sum(rests) / 10 > 100 * 0.01

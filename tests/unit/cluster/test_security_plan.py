@@ -63,7 +63,7 @@ def test_sasl_settings_use_the_first_or_the_named_user() -> None:
             _ = cluster.ca_file
 
 
-def test_plaintext_needs_addresses_only() -> None:
+def test_plaintext_client_settings_contain_only_the_bootstrap_servers() -> None:
     """An unknown client is an error."""
     assert client_settings("confluent-kafka", ClientAccess("a:1")) == {
         "bootstrap.servers": "a:1"

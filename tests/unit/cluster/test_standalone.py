@@ -29,7 +29,7 @@ def alone(**more: Any) -> StandaloneOptions:
     return StandaloneOptions(1, {1: (HOST, port)}, (HOST, 0), **more)
 
 
-def test_cluster_id_follows_from_the_voters_alone() -> None:
+def test_cluster_id_is_derived_only_from_the_voter_list() -> None:
     """Processes that are given the same list agree on it, in whatever order it is."""
     first = cluster_id_of({1: ("a", 1), 2: ("b", 2)})
     assert first == cluster_id_of({2: ("b", 2), 1: ("a", 1)})
@@ -58,7 +58,7 @@ async def test_broker_advertises_a_reachable_inter_broker_address(
     await broker.stop()
 
 
-async def test_every_start_is_another_incarnation(tmp_path: Path) -> None:
+async def test_every_broker_start_gets_a_new_incarnation_id(tmp_path: Path) -> None:
     """Over the same directory, in the same cluster, where it finds what it had (KIP-631)."""
     options = alone(data=tmp_path)
     seen = []

@@ -106,7 +106,7 @@ async def test_unknown_partition_has_no_aborted_transactions(isolation_level: in
     assert partitions_of(response) == [FetchPartitionResponse(9, code, aborted_transactions=[])]
 
 
-async def test_unknown_topic_id_has_no_aborted_transactions() -> None:
+async def test_fetch_of_an_unknown_topic_id_lists_no_aborted_transactions() -> None:
     stub = await FetchStub.with_records()
     response = send(stub, FetchTopic(None, ABSENT_ID, [part()]), version=BY_ID)
     (told,) = partitions_of(response)

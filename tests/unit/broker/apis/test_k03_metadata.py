@@ -43,7 +43,7 @@ async def names_and_codes(stub: BrokerStub, version: int, topics: Any) -> list[A
         (13, [{"name": "b"}, {"name": "a"}, {"name": "b"}], ["a", "b"]),
     ],
 )
-async def test_null_topic_list_means_all_and_empty_means_none_except_in_version_0(
+async def test_empty_topic_list_requests_all_topics_only_in_metadata_v0(
     version: int, topics: Any, want: list[str]
 ) -> None:
     answer = await names_and_codes(await stub_with_topics(), version, topics)
@@ -97,7 +97,7 @@ async def test_leaderless_partition_gets_leader_not_available() -> None:
     assert partition.leader_id == -1
 
 
-async def test_version_0_leaves_fenced_replicas_out() -> None:
+async def test_metadata_v0_leaves_fenced_replicas_out() -> None:
     """The first version shows only live replicas, and says that some are missing."""
     stub = await stub_with_topics()
     stub.fence(3)

@@ -42,7 +42,7 @@ async def test_static_member_joins_without_member_id_required() -> None:
     assert (code(answer), answer.members[0].group_instance_id) == (ErrorCode.NONE, "i")
 
 
-async def test_version_0_uses_the_session_timeout_as_rebalance_timeout() -> None:
+async def test_join_group_v0_uses_the_session_timeout_as_rebalance_timeout() -> None:
     """Version 0 knows no rebalance timeout (KIP-62)."""
     stub = await coordinating()
     await joined(stub, 0)

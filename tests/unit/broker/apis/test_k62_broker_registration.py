@@ -67,7 +67,9 @@ async def test_broker_stays_in_the_elr_only_with_its_correct_previous_epoch(
         ({"broker_id": 2}, ErrorCode.DUPLICATE_BROKER_REGISTRATION),
     ],
 )
-async def test_wrong_registration_is_refused(more: dict[str, Any], want: ErrorCode) -> None:
+async def test_invalid_broker_registration_is_rejected(
+    more: dict[str, Any], want: ErrorCode
+) -> None:
     """Another cluster, no address, an id in use: no broker epoch is given."""
     stub = BrokerStub()
     before = stub.image

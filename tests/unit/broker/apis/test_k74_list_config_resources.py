@@ -45,7 +45,7 @@ async def test_all_resource_types_are_listed_unless_filtered() -> None:
     assert [each.resource_name for each in chosen.config_resources] == ["g"]
 
 
-async def test_first_version_lists_client_metrics_and_unknown_types_are_refused() -> None:
+async def test_v0_lists_client_metrics_resources_and_unknown_types_are_rejected() -> None:
     """Version 0 has no types."""
     stub = await _stub()
     first = await stub.ask(ApiKey.LIST_CONFIG_RESOURCES, 0)

@@ -100,7 +100,7 @@ async def test_unknown_and_invalid_topics_are_reported_in_sorted_order() -> None
     assert {t.topic_authorized_operations for t in answer.topics} == {3576}
 
 
-async def test_eligible_leaders_are_empty_and_never_null() -> None:
+async def test_absent_eligible_leader_replicas_are_an_empty_list_instead_of_null() -> None:
     """The Java client reads both lists without a null check."""
     answer = await describe(await stub_with_topics(), "a")
     (partition,) = answer.topics[0].partitions

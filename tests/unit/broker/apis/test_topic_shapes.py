@@ -19,7 +19,7 @@ from tests.support.broker_stub import BrokerStub, code
     ("fenced", "controller_id", "want"),
     [((), 2, 2), ((2,), 2, 1), ((1,), None, 2), ((), None, 1), ((1, 2, 3), 1, -1)],
 )
-async def test_controller_shown_is_a_live_broker(
+async def test_controller_id_in_metadata_is_a_live_broker(
     fenced: tuple[int, ...], controller_id: int | None, want: int
 ) -> None:
     """Java's admin client needs a controller whose address it knows."""

@@ -224,7 +224,7 @@ class Looking:
         self.heard.append("decided" if decision is not None else "heard from the log")
 
 
-async def test_observer_sees_accepted_commands_decisions_and_log_commits() -> None:
+async def test_observer_is_notified_of_group_commands_their_results_and_log_commits() -> None:
     stub = await coordinating(replicas=(1, 2))
     looking = Looking()
     partition = hosted(stub)

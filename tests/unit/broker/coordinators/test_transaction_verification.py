@@ -45,7 +45,7 @@ async def outcome(
         (12, ErrorCode.NONE),
     ],
 )
-async def test_partition_outside_the_transaction_is_rejected_or_added_from_version_12(
+async def test_produce_adds_its_partition_to_the_transaction_only_from_v12(
     version: int, want: ErrorCode
 ) -> None:
     """See KIP-890."""
@@ -103,7 +103,7 @@ async def transactional_batch(
     return ErrorCode(answer.topics[0].partitions[0].error_code)
 
 
-async def test_the_transaction_is_checked_before_the_records() -> None:
+async def test_transaction_verification_precedes_record_validation() -> None:
     """Otherwise a large record would hide that the partition was not added."""
     stub = await transacting()
     _, *producer = await init(stub)
@@ -116,7 +116,7 @@ async def test_the_transaction_is_checked_before_the_records() -> None:
     stub.close()
 
 
-async def test_batches_after_a_refused_one_are_refused_until_it_is_sent_again() -> None:
+async def test_later_batches_are_rejected_until_a_rejected_batch_is_retried() -> None:
     """The producer could never write the refused one otherwise (KIP-890)."""
     stub = await transacting()
     _, *ids = await init(stub)

@@ -211,7 +211,7 @@ def test_session_epoch_wraps_to_one() -> None:
     assert [next_epoch(n) for n in (0, 1, 2**31 - 2, 2**31 - 1)] == [1, 2, 2**31 - 1, 1]
 
 
-def test_final_epoch_closes_the_session(cell: Cell) -> None:
+def test_fetch_with_the_final_session_epoch_closes_the_session(cell: Cell) -> None:
     """The answer is a full one without a session, and the number is unknown afterwards."""
     fetcher = Fetcher(cell)
     last = (

@@ -172,7 +172,9 @@ STEP = st.one_of(
 
 
 @given(st.lists(STEP, max_size=40))
-def test_order_is_kept_whatever_is_done_to_a_link(steps: list[tuple[object, ...]]) -> None:
+def test_message_order_is_preserved_under_any_sequence_of_link_faults(
+    steps: list[tuple[object, ...]],
+) -> None:
     """Arrivals are always a prefix of what was sent, and all of it after a heal."""
     wire = Wire()
     for name, *arguments in steps:

@@ -47,7 +47,7 @@ def test_clock_advance_does_not_revive_a_cancelled_timer() -> None:
     assert loop.timers == 0
 
 
-async def test_timer_keeps_its_context_if_it_is_moved() -> None:
+async def test_timer_keeps_its_contextvars_after_a_clock_advance() -> None:
     """A simulated broker stays on its own host."""
     loop = asyncio.get_running_loop()
     timers = MovableTimers(loop)

@@ -54,7 +54,7 @@ async def test_frames_are_answered_over_a_socket() -> None:
     await server.stop()
 
 
-async def test_bound_listener_accepts_only_after_open_and_fails_if_the_port_is_taken() -> None:
+async def test_bound_listener_accepts_connections_only_after_it_is_opened() -> None:
     turns = Turns(asyncio.get_running_loop())
     first, second = Server(Echo(), 100, turns), Server(Echo(), 100, turns)
     await first.start(HOST, 0, accept_now=False)
@@ -148,7 +148,7 @@ async def test_oversized_frame_closes_its_connection_only() -> None:
     await server.stop()
 
 
-async def test_taken_port_is_an_error_and_stop_is_harmless() -> None:
+async def test_stop_is_safe_after_binding_to_a_taken_port_fails() -> None:
     """A server that never started has nothing to stop."""
     server = await listening(Echo())
     second = Server(Echo(), 100, Turns(asyncio.get_running_loop()))
@@ -319,7 +319,7 @@ async def test_port_closes_although_another_process_has_the_socket() -> None:
             await asyncio.open_connection(HOST, server.port)
 
 
-async def test_retry_of_a_closed_listener_is_not_reported(
+async def test_accept_retry_on_a_closed_listener_logs_no_error(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """After a lack of descriptors, asyncio listens again, although the broker may have crashed."""

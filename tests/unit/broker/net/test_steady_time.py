@@ -17,7 +17,7 @@ def steady() -> tuple[ManualLoop, SteadyTime]:
     return loop, SteadyTime(loop.as_loop)
 
 
-def test_event_loop_stall_advances_cluster_time_by_only_one_step() -> None:
+def test_event_loop_stall_advances_cluster_time_by_a_bounded_amount() -> None:
     loop, time = steady()
     began = time.time()
     called: list[float] = []
@@ -65,7 +65,7 @@ def test_timers_run_in_the_order_of_their_times() -> None:
     assert called == [2, 3, 1]
 
 
-def test_cancelled_timer_is_not_called_and_leaves_no_tick() -> None:
+def test_cancelled_timer_is_not_called_and_leaves_no_scheduled_wakeup() -> None:
     """A timer is not called if another timer of the same tick cancels it."""
     loop, time = steady()
     called: list[int] = []

@@ -51,7 +51,7 @@ def test_isr_rules_do_not_advance_the_metadata_high_watermark() -> None:
     assert log.high_watermark == committed
 
 
-def test_fetch_that_advances_the_high_watermark_notifies_the_driver() -> None:
+def test_fetch_that_advances_the_high_watermark_notifies_the_quorum_driver() -> None:
     PROGRESS.clear()
     leader, machine, log = leading()
     machine.append([b"a"], 0, 0)

@@ -164,7 +164,7 @@ def creating_wide_topic(controller: object, now_ms: int) -> Decision[None]:
     return Decision((TopicCreated("wide", topic_id), *partitions), None)
 
 
-async def test_large_topic_is_applied_in_parts() -> None:
+async def test_metadata_records_of_a_large_topic_are_applied_in_several_steps() -> None:
     """Its image comes with the last part; heartbeats are answered between the parts."""
     host = Host(request_timeout_ms=60_000)
     creation = asyncio.ensure_future(host.driver.decide(creating_wide_topic))
@@ -189,7 +189,7 @@ async def test_unregistered_broker_applies_a_large_topic_in_one_step() -> None:
     host.close()
 
 
-async def test_decision_without_records_publishes_nothing() -> None:
+async def test_controller_operation_without_records_publishes_no_metadata() -> None:
     """A heartbeat that changes nothing costs no image."""
     host = Host()
     before = len(host.published)

@@ -15,7 +15,7 @@ from minikafka.core.wire.versions import ApiKey
 @pytest.mark.parametrize(
     "api", ["ListOffsets", "listoffsets", "LIST_OFFSETS", "list_offsets", 2, "2"]
 )
-def test_api_is_found_by_each_of_its_names(api: str | int) -> None:
+def test_fault_rule_accepts_every_spelling_of_an_api_name(api: str | int) -> None:
     """Letter case and underscores do not matter, and the number is a name, too."""
     assert api_named(api) is ApiKey.LIST_OFFSETS
 
@@ -23,7 +23,7 @@ def test_api_is_found_by_each_of_its_names(api: str | int) -> None:
 @pytest.mark.parametrize(
     "error", ["NOT_LEADER_OR_FOLLOWER", "not_leader_or_follower", "NOT_LEADER_FOR_PARTITION", 6]
 )
-def test_error_is_found_by_each_of_its_names(error: str | int) -> None:
+def test_fault_rule_accepts_every_spelling_of_an_error_name(error: str | int) -> None:
     """The name that librdkafka uses is one of them."""
     assert error_named(error) is ErrorCode.NOT_LEADER_OR_FOLLOWER
 

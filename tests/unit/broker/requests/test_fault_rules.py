@@ -38,7 +38,7 @@ def met(table: FaultRules, count: int, **request: Any) -> str:
         ({"nth": 3, "times": 2}, "--xx--"),
     ],
 )
-def test_times_and_nth_select_the_requests_that_fail(
+def test_times_and_nth_options_select_the_requests_that_fail(
     trigger: dict[str, int], pattern: str
 ) -> None:
     table = rules()
@@ -99,7 +99,7 @@ def test_only_one_error_rule_fires_per_request() -> None:
     assert table.active == ()
 
 
-def test_nth_counts_requests_failed_by_other_rules() -> None:
+def test_nth_option_counts_requests_failed_by_other_rules() -> None:
     """Rules for the second and third request fail those two, not the second and fourth."""
     table = rules()
     for nth in (2, 3):

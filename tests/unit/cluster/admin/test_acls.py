@@ -20,7 +20,7 @@ def sent(cluster, topic, user="app"):
     return errors[0] and errors[0].code()
 
 
-def test_first_acl_enables_the_authorizer_and_restore_disables_it():
+def test_first_acl_enables_the_authorizer_until_an_earlier_snapshot_is_restored():
     users = {"app": "secret", "other": "secret"}
     with Cluster(1, security="sasl_plaintext", users=users) as cluster:
         for topic in ("orders", "orders-eu", "audit"):

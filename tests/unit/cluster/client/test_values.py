@@ -93,7 +93,7 @@ def test_values_keys_and_headers_are_encoded_alike(given: object, encoded: bytes
     assert outgoing_records("values", [(given, given)], None, [("h", given)]) == expected
 
 
-def test_several_values_are_several_records() -> None:
+def test_iterable_of_values_is_produced_as_one_record_per_value() -> None:
     """A list inside of the list is one value, and a `Record` keeps its time and headers."""
     record = Record("t", 3, 9, 1_000, b"k", b"v", (("a", None),))
     assert outgoing_records("values", iter(["a", [1, 2], None, record]), None, {"b": "c"}) == [
@@ -104,7 +104,7 @@ def test_several_values_are_several_records() -> None:
     ]
 
 
-def test_none_with_a_key_is_a_tombstone() -> None:
+def test_none_value_with_a_key_is_produced_as_a_tombstone() -> None:
     """Without a key, None is a mistake."""
     assert outgoing_records("values", None, "k", None) == [Outgoing(b"k", None)]
 
@@ -142,7 +142,7 @@ def test_unencodable_value_key_or_header_is_named_in_the_error(
         outgoing_records("values", values, key, headers)
 
 
-def test_named_tuple_is_one_record() -> None:
+def test_named_tuple_is_produced_as_one_record() -> None:
     """Alone, only the fields `key` and `value` make it a pair; in a list, any two fields do."""
 
     class Order(NamedTuple):
@@ -165,7 +165,7 @@ def test_named_tuple_is_one_record() -> None:
     ]
 
 
-def test_collection_with_fields_is_several_records() -> None:
+def test_iterable_object_with_fields_is_produced_as_one_record_per_item() -> None:
     """An object that can be iterated is one record only if it yields its own fields."""
 
     @dataclass

@@ -24,7 +24,9 @@ def names(folder: Path) -> list[str]:
     return [each.path.name for each in found]
 
 
-def test_finished_compaction_replaces_its_sources(tmp_path: Path) -> None:
+def test_import_reads_a_finished_compactions_output_instead_of_its_source_segments(
+    tmp_path: Path,
+) -> None:
     """The segments up to the last offset of the `.swap` files are old."""
     for offset in (0, 10, 20):
         write(tmp_path, f"{offset}.log", offset, offset + 9)
@@ -32,7 +34,7 @@ def test_finished_compaction_replaces_its_sources(tmp_path: Path) -> None:
     assert names(tmp_path) == ["0.log.swap", "20.log"]
 
 
-def test_unfinished_compaction_changes_nothing(tmp_path: Path) -> None:
+def test_import_ignores_the_files_of_an_unfinished_compaction(tmp_path: Path) -> None:
     """With a `.cleaned` file, the `.swap` files from its offset on are incomplete, too."""
     for offset in (0, 10, 20):
         write(tmp_path, f"{offset}.log", offset, offset + 9)

@@ -46,7 +46,7 @@ def test_arguments_and_configs_determine_bound_and_advertised_addresses(
     assert told(config, *arguments) == [[expected]]
 
 
-def test_ports_count_up_for_every_listener() -> None:
+def test_brokers_get_consecutive_ports_on_every_listener() -> None:
     """A proxy has one port for each broker, too."""
     config = {
         "listeners": "PLAINTEXT://10.0.0.1:9092,EXTERNAL://10.0.0.1:0",
@@ -61,7 +61,9 @@ def test_ports_count_up_for_every_listener() -> None:
 @pytest.mark.parametrize(
     ("second", "brokers", "step"), [(9093, 1, 1), (9093, 2, 2), (9094, 3, 3)]
 )
-def test_ports_of_close_listeners_do_not_collide(second: int, brokers: int, step: int) -> None:
+def test_ports_of_listeners_with_adjacent_base_ports_do_not_collide(
+    second: int, brokers: int, step: int
+) -> None:
     """Ports 9092 and 9094 are common, with 9093 for controllers."""
     config = {"listeners": f"PLAINTEXT://:9092,EXTERNAL://:{second}"} | PROTOCOLS
     found = listeners_of(BrokerConfig.parse(1, config), brokers)
@@ -79,7 +81,7 @@ def test_port_range_that_exceeds_65535_is_refused() -> None:
         Cluster(config=config)
 
 
-def test_security_is_the_protocol_and_the_name_of_the_only_listener() -> None:
+def test_security_argument_sets_the_protocol_and_name_of_the_only_listener() -> None:
     found = listeners_of(BrokerConfig.parse(1, {}), 1, security="sasl_SSL").first[0]
     assert (found.name, found.protocol) == ("SASL_SSL", "SASL_SSL")
 

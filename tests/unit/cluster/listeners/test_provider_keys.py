@@ -64,7 +64,7 @@ def test_jwks_url_under_any_config_prefix_requires_signed_tokens(
         assert not accepts_password(servers, "app", "secret")
 
 
-def test_audience_and_issuer_can_be_unverified(tmp_path: Path) -> None:
+def test_oauth_audience_and_issuer_checks_can_be_disabled(tmp_path: Path) -> None:
     """Releases before 4.4 need no config for that, and reject tokens with an audience."""
     provider, path = Provider(), tmp_path / "keys.json"
     path.write_text(provider.key_set)

@@ -18,7 +18,7 @@ pytestmark = [
 ]
 
 
-async def test_port_of_a_crashed_broker_is_refused_and_not_given_away() -> None:
+async def test_port_of_a_crashed_broker_refuses_connections_and_stays_reserved() -> None:
     """Clients see that the broker is down, and an ordinary socket cannot take its port."""
     async with AsyncCluster(brokers=1) as cluster:
         host, _, port = cluster.bootstrap_servers.rpartition(":")

@@ -36,14 +36,18 @@ def reopened(storage: FileStorage, root: Path) -> FileStorage:
     return FileStorage(root)
 
 
-def test_names_are_paths_below_the_root(storage: FileStorage, tmp_path: Path) -> None:
+def test_storage_file_names_map_to_paths_below_the_root_directory(
+    storage: FileStorage, tmp_path: Path
+) -> None:
     """Appended bytes are stored in an ordinary file of the same name."""
     storage.append(SEGMENT, b"abc")
     assert (tmp_path / SEGMENT).read_bytes() == b"abc"
 
 
 @pytest.mark.parametrize("name", ["/tmp/x", "../x", "a/../../x"])
-def test_names_never_lead_out_of_the_root(storage: FileStorage, name: str) -> None:
+def test_storage_file_names_cannot_escape_the_root_directory(
+    storage: FileStorage, name: str
+) -> None:
     """No name of a log says so; one that does is a bug."""
     with pytest.raises(BrokerBug):
         storage.append(name, b"x")
@@ -84,7 +88,7 @@ def test_storage_handles_more_files_than_its_descriptor_limit(storage: FileStora
     assert all(b"".join(storage.read(name, 1, 2)) == b"ba" for name in names)
 
 
-def test_failed_append_leaves_nothing(
+def test_failed_append_leaves_no_partial_data(
     storage: FileStorage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A disk that is full in the middle of a batch does not keep half of it."""
@@ -183,7 +187,7 @@ def test_torn_batch_is_cut_off(storage: FileStorage, tmp_path: Path) -> None:
     assert (tmp_path / SEGMENT).stat().st_size == whole
 
 
-def test_directory_with_a_file_of_another_program_stays(
+def test_directory_with_a_file_of_another_program_is_not_deleted(
     storage: FileStorage, tmp_path: Path
 ) -> None:
     """macOS puts `.DS_Store` into folders; deleting a topic must not fail because of it."""

@@ -69,7 +69,7 @@ class Listener:
         return lambda *_: self._heard.add(RUNS_ON.get())
 
 
-async def test_storage_outlives_a_broker_and_ports_count_up() -> None:
+async def test_each_broker_keeps_its_own_storage_and_gets_a_consecutive_port() -> None:
     """Each broker finds its own storage again, and listens where its number says."""
     hosting = local()
     listeners = ClusterListeners((ClientListener("127.0.0.1", 9092),))

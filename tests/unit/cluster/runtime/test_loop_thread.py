@@ -38,7 +38,7 @@ def own_threads() -> list[str]:
     return [thread.name for thread in threading.enumerate() if thread.name == "minikafka"]
 
 
-def test_resource_is_opened_and_closed_on_the_same_other_thread() -> None:
+def test_resource_is_opened_and_closed_on_the_same_background_thread() -> None:
     """Whatever belongs to a loop is taken and given back on that loop."""
     resource = Resource()
     thread = LoopThread(resource.open, resource.close)
@@ -113,7 +113,7 @@ def test_call_from_the_loop_itself_is_refused() -> None:
         thread.close()
 
 
-def test_close_ends_the_call_of_another_thread() -> None:
+def test_closing_the_loop_thread_interrupts_another_threads_pending_call() -> None:
     """A thread that still waits for the cluster gets an error."""
     resource, begun = Resource(), threading.Event()
     thread = LoopThread(resource.open, resource.close)

@@ -67,7 +67,7 @@ def works(settings: dict[str, Any]) -> bool:
         ({ENABLED: "SCRAM-SHA-256"}, {"audit": "x"}),
     ],
 )
-def test_own_users_replace_the_default_ones(config: Any, users: Any) -> None:
+def test_configured_users_replace_the_default_ones(config: Any, users: Any) -> None:
     """Neither `app` nor an unsigned token gets in."""
     with Cluster(1, config, security="sasl_plaintext", users=users) as cluster:
         settings, servers = cluster.client_settings("java"), cluster.bootstrap_servers
@@ -202,7 +202,7 @@ def test_non_root_certificate_in_a_truststore_is_trusted(tmp_path: Path) -> None
         assert not works(settings | {"ssl.keystore.location": other})
 
 
-def test_brokers_with_sockets_use_the_controller_listener() -> None:
+def test_inter_broker_tcp_connections_authenticate_on_the_controller_listener() -> None:
     """They register and replicate with TLS and SASL."""
     config = {
         "controller.listener.names": "CONTROLLER",
@@ -241,7 +241,7 @@ def test_oauth_tokens_expire_by_the_cluster_clock() -> None:
         assert accepts_token(servers, unsecured_token("app", 10**33))
 
 
-def test_size_of_a_login_is_limited() -> None:
+def test_oversized_sasl_authentication_request_is_rejected() -> None:
     """`sasl.server.max.receive.size` applies until the client has logged in."""
     config, users = {"sasl.server.max.receive.size": 100}, {"a": "x", "b": "x" * 100}
     with Cluster(1, config, security="sasl_plaintext", users=users) as cluster:

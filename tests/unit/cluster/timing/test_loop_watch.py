@@ -25,7 +25,7 @@ def block_until(condition: Callable[[], object]) -> None:
 
 
 @pytest.mark.long  # the log names a call after 10 s
-async def test_blocking_call_is_in_the_summary_and_in_a_failed_wait(
+async def test_call_that_blocks_the_event_loop_is_named_in_summary_and_wait_timeout(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """The log has it, too, because the call may never return."""
@@ -37,7 +37,7 @@ async def test_blocking_call_is_in_the_summary_and_in_a_failed_wait(
     assert "minikafka-watch" not in [thread.name for thread in threading.enumerate()]
 
 
-def test_call_between_two_runs_of_the_loop_is_named() -> None:
+def test_blocking_call_is_reported_even_while_the_event_loop_is_not_running() -> None:
     """The loop does not run during a synchronous fixture that uses `async_kafka`."""
     loop = asyncio.SelectorEventLoop()
     watch = LoopWatch(loop)
@@ -48,7 +48,7 @@ def test_call_between_two_runs_of_the_loop_is_named() -> None:
 
 
 @pytest.mark.long
-def test_callback_of_a_library_is_not_blamed_on_the_test() -> None:
+def test_event_loop_stall_in_a_library_callback_is_not_blamed_on_the_test() -> None:
     """The line that runs the loop is not the cause."""
     loop = asyncio.SelectorEventLoop()
     made: list[LoopWatch] = []

@@ -38,7 +38,7 @@ def marker(offset: int, producer_id: int) -> Batch:
     return batch(offset, b"\0\0\0\0\0\0", producer_id=producer_id, control=True)
 
 
-def test_batch_that_begins_below_the_position_is_shown_from_the_position_on() -> None:
+def test_records_before_the_fetch_position_are_skipped_within_a_batch() -> None:
     """A fetch returns whole batches; the consumer drops what it has already read."""
     shown = consumer_records(PLACE, batch(10, b"a", b"b", b"c"), 11)
     assert [(record.offset, record.value) for record in shown] == [(11, b"b"), (12, b"c")]
