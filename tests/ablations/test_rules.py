@@ -64,7 +64,7 @@ def runs() -> Iterator[Runs]:
 
 
 @pytest.mark.parametrize("mutation", TRIALS)
-def test_trial_breaks_an_invariant_without_the_rule_and_none_with_it(
+def test_simulation_violates_an_invariant_only_when_a_protocol_rule_is_disabled(
     mutation: str, runs: Runs
 ) -> None:
     """If the recorded seed is stale, the test searches for another one."""
@@ -89,7 +89,9 @@ def test_trial_breaks_an_invariant_without_the_rule_and_none_with_it(
 
 
 @pytest.mark.parametrize("mutation", EXPLORED)
-def test_schedule_breaks_an_invariant_without_the_rule_and_none_with_it(mutation: str) -> None:
+def test_message_schedule_violates_an_invariant_only_when_a_protocol_rule_is_disabled(
+    mutation: str,
+) -> None:
     """Quorum rules need no cluster: reordered messages, crashes and power losses are enough."""
     seed, rule, changing = EXPLORED[mutation]
     assert explore(seed, mutation, changing=changing) == rule

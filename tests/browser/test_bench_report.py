@@ -63,7 +63,7 @@ def pause_on_screen(page: Any, row: int) -> tuple[str, float]:
     return label["text"], (bar["right"] - bar["left"]) / pixels * seconds
 
 
-def test_rows_stand_side_by_side_and_show_their_pauses(
+def test_report_shows_experiment_variants_side_by_side_with_their_pauses(
     page: Any, show: Show, shot: Callable[[str], None]
 ) -> None:
     """The label of a pause and its width against the axis both give its length."""
@@ -91,7 +91,7 @@ def test_rows_stand_side_by_side_and_show_their_pauses(
 
 
 @pytest.mark.parametrize("width", [400, 1360])
-def test_no_label_hides_another_or_leaves_the_drawing(
+def test_chart_labels_neither_overlap_nor_overflow_the_chart(
     page: Any, show: Show, shot: Callable[[str], None], width: int
 ) -> None:
     """This holds with many faults and pauses, long names, and on a telephone."""
@@ -141,7 +141,7 @@ def test_row_with_a_loss_is_highlighted_and_values_show_on_hover(page: Any, show
 
 
 @pytest.mark.parametrize("width", [400, 1360])
-def test_page_of_a_check_marks_the_fatal_step_and_lists_its_runs(
+def test_check_report_highlights_the_event_that_caused_the_bug_and_lists_its_runs(
     page: Any, tmp_path: Path, shot: Callable[[str], None], width: int
 ) -> None:
     """The ring lies on the commit, and nothing needs sideways scrolling."""

@@ -65,7 +65,7 @@ def told(page: Any, kind: str, words: str) -> Any:
     return page.wait_for_function(find, arg=[kind, words], timeout=30_000).json_value()
 
 
-def test_crash_by_a_click_shows_the_election_and_the_isr(
+def test_crashing_a_broker_in_the_console_shows_the_election_and_the_isr(
     page: Any, shot: Callable[[str], None]
 ) -> None:
     """Leaders, then broker 2 dies: others lead, the ISR shrinks, and grows again, within 2 s of it."""
@@ -163,7 +163,9 @@ def test_everything_can_be_done_with_the_keyboard(page: Any, up: Up) -> None:
     page.wait_for_selector('[aria-label="Pause broker 3"]')
 
 
-def test_links_are_cut_and_healed(page: Any, up: Up, shot: Callable[[str], None]) -> None:
+def test_network_links_can_be_cut_and_healed_in_the_console(
+    page: Any, up: Up, shot: Callable[[str], None]
+) -> None:
     """The dialog wants two sides that are not the same; what is cut is shown until it is healed."""
     opened(page, up)
     page.click("#cut")
@@ -198,7 +200,7 @@ def test_topic_is_created_and_deleted_in_the_console(
     complaints.clear()
 
 
-def test_topic_is_emptied_and_extended_and_its_group_is_deleted(
+def test_console_can_purge_a_topic_add_partitions_and_delete_a_group(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
     up.ask("/v1/topics", {"name": "stock"})
@@ -338,7 +340,7 @@ def test_every_view_fits_a_narrow_screen(
         shot(f"{width}-{view}")
 
 
-def test_light_and_dark_follow_the_system_or_the_button(
+def test_color_theme_follows_the_system_setting_or_the_toggle(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
     """The button goes from auto to light to dark, and is remembered."""
@@ -358,7 +360,9 @@ def test_light_and_dark_follow_the_system_or_the_button(
     assert page.evaluate(back) == dark
 
 
-def test_cluster_with_a_token_asks_for_it(page: Any, complaints: list[str]) -> None:
+def test_console_prompts_for_the_token_of_a_protected_cluster(
+    page: Any, complaints: list[str]
+) -> None:
     """In the address behind the #, or in the dialog; it is in no request's address."""
     asked: list[str] = []
     page.on("request", lambda each: asked.append(each.url))
@@ -384,7 +388,7 @@ def test_cluster_with_a_token_asks_for_it(page: Any, complaints: list[str]) -> N
     complaints.clear()
 
 
-def test_fault_is_added_and_its_request_is_shown(
+def test_console_adds_a_fault_rule_and_shows_the_affected_request(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
     """The producer gets the error, and the fault is gone after one request."""

@@ -157,7 +157,9 @@ def test_one_avro_record_among_100_000_is_found_and_a_group_is_reset_to_it(
         consumer.close()
 
 
-def test_records_begin_at_an_offset_or_a_time(page: Any, kafka: Cluster, up: Up) -> None:
+def test_record_list_can_start_at_an_offset_or_a_timestamp(
+    page: Any, kafka: Cluster, up: Up
+) -> None:
     """More continues the list, and a reload keeps the search."""
     kafka.create_topic("orders", partitions=2, config={"retention.ms": -1})
     noon = page.evaluate("new Date('2020-05-05T12:00').getTime()")
@@ -191,7 +193,7 @@ def test_records_begin_at_an_offset_or_a_time(page: Any, kafka: Cluster, up: Up)
     page.wait_for_selector("#read-about:text('5 matches in 60 records')")
 
 
-def test_burst_of_records_leaves_no_gap_in_a_followed_list(
+def test_burst_of_records_leaves_no_gap_in_a_live_tail(
     page: Any, kafka: Cluster, up: Up
 ) -> None:
     """The newest page replaces the list, and More continues after it."""

@@ -49,7 +49,9 @@ def test_clean_restart_of_all_brokers_loses_nothing(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_consumer_that_commits_each_record_waits_for_a_coordinator(tmp_path: Path) -> None:
+def test_coordinator_failover_stalls_a_consumer_that_commits_each_record(
+    tmp_path: Path,
+) -> None:
     """Automatic commits do not hold up the records."""
     (row,) = rows(
         tmp_path, "coordinator", "--virtual", "--commit=each", "--faults=1", "--rate=10"

@@ -183,7 +183,7 @@ def test_interrupted_run_restores_the_cluster_or_reports_what_is_left(host, phas
 
 
 @pytest.mark.long
-def test_failed_repair_is_named_with_its_command_and_without_passwords(host):
+def test_failed_fault_cleanup_reports_its_command_without_passwords(host):
     """The other changes are undone as far as the missing broker permits."""
     host.start(down_s=0.1, restart=f"echo no such container; exit 1; : PASSWORD={PASSWORD}")
     output = host.finish()
@@ -195,7 +195,7 @@ def test_failed_repair_is_named_with_its_command_and_without_passwords(host):
 
 
 @pytest.mark.long
-def test_custom_link_command_is_exempt_from_built_in_limits(host):
+def test_custom_network_fault_command_is_exempt_from_built_in_limits(host):
     (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
     command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
     done = subprocess.run(command, cwd=host.folder, capture_output=True, text=True, check=False)
@@ -204,7 +204,7 @@ def test_custom_link_command_is_exempt_from_built_in_limits(host):
 
 
 @pytest.mark.long
-def test_group_with_members_is_refused(host):
+def test_benchmark_refuses_a_consumer_group_that_has_active_members(host):
     """The run would take partitions from the user's application."""
     servers = {"bootstrap.servers": host.cluster.bootstrap_servers}
     consumer = confluent_kafka.Consumer({**servers, "group.id": "application"})

@@ -74,7 +74,7 @@ def test_isolated_leader_loses_records_only_with_acks_1(run, capsys):
 
 
 @pytest.mark.long
-def test_seed_determines_a_virtual_run_also_on_dask(run, tmp_path):
+def test_same_seed_gives_the_same_simulated_benchmark_locally_and_on_dask(run, tmp_path):
     """Random times and brokers differ between seeds, and not between runs."""
     fault = 'do = "crash"\nbroker = "random"\nafter = [0, 2]\nseconds = 1\nrepeat = 2\n'
     text = f"{LOAD}{GROUP}[[faults]]\n{fault}[sweep]\nseed = [1, 2]\n"
@@ -214,7 +214,7 @@ def test_run_on_an_existing_cluster_uses_fault_commands_and_spares_existing_topi
         assert [each.value for each in cluster.records("orders")] == [b"mine"]
 
 
-def test_bench_lists_and_shows_its_files(capsys):
+def test_bench_lists_and_shows_its_experiment_files(capsys):
     """A user can copy a built-in file."""
     assert main(["bench"]) == 0
     assert "rolling-restart" in capsys.readouterr().out
@@ -223,7 +223,7 @@ def test_bench_lists_and_shows_its_files(capsys):
 
 
 @pytest.mark.long
-def test_fault_that_did_not_take_place_is_named(run, capsys):
+def test_fault_that_did_not_take_place_is_reported(run, capsys):
     """The load can end before a fault or a repetition, and a rule can meet no request."""
     faults = """faults = [
         { do = "fail_next", api = "EndTxn", error = "NOT_COORDINATOR" },
@@ -255,7 +255,7 @@ def test_rack_crash_hits_all_its_brokers_and_the_pause_is_explained(run):
 
 
 @pytest.mark.long
-def test_deployment_counts_each_rebalance_and_static_members_have_none(run):
+def test_redeploying_consumers_causes_rebalances_unless_they_are_static_members(run):
     """Each of two members leaves and joins, and the eager protocol revokes all partitions."""
     fault = 'faults = [{ do = "stop", client = "each of billing", seconds = 5 }]\n'
     sweep = '[sweep]\nkind = ["dynamic", "static"]\n[choices.kind]\ndynamic = {}\n'
@@ -272,7 +272,7 @@ def test_deployment_counts_each_rebalance_and_static_members_have_none(run):
 
 
 @pytest.mark.long
-def test_finished_rows_survive_a_failing_row(run, capsys):
+def test_finished_experiment_variants_are_kept_when_another_fails(run, capsys):
     """The second row restarts a broker that is running."""
     fault = 'faults = [{ broker = 1 }]\nsweep."faults.do" = ["pause", "restart"]\n'
     (row,) = run(f"seconds = 1\n{fault}{LOAD}", "--virtual", code=1)

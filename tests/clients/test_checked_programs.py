@@ -65,7 +65,7 @@ def test_check_finds_auto_commit_hidden_behind_manual_commits() -> None:
 
 
 @pytest.mark.long
-def test_rare_early_commit_is_found() -> None:
+def test_check_finds_a_rare_commit_before_processing() -> None:
     """The program commits too much only if one more record waits in its last partition."""
     findings = found([*PYTHON, "commits-backlog"], fault="kill", seed=6, records=50)
     assert "lost" in {anomaly for anomaly, _ in findings}
@@ -96,7 +96,7 @@ BUSY = (sys.executable, str(ROOT / "tests" / "support" / "busy_service.py"))
         ("outbox", "store-down", False),
     ],
 )
-def test_episode_finds_the_mistake_in_an_error_path(design, episode, loses):
+def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, episode, loses):
     options = {"topic": "orders:1", "results": "http", "env": "URL={http}", "jobs": 1}
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
     verdict = execute_check(read_options(None, options))
@@ -107,7 +107,7 @@ def test_episode_finds_the_mistake_in_an_error_path(design, episode, loses):
 
 
 @pytest.mark.long
-def test_input_during_commits_is_not_covered_if_no_commit_was_held():
+def test_steady_input_scenario_is_refused_if_results_are_too_slow_to_read():
     options = {
         **SERVICE,
         "results": f"sleep 0.2; {SERVICE['results']}",
@@ -285,7 +285,7 @@ def test_batch_program_that_exits_at_the_end_of_its_input_is_checked() -> None:
     ],
 )
 @pytest.mark.long
-def test_service_without_a_usable_baseline_gets_no_verdict(
+def test_check_is_inconclusive_if_the_fault_free_run_is_unusable(
     options: dict[str, Any], complaint: str
 ) -> None:
     """A verdict that may be wrong is worse than none."""

@@ -73,7 +73,7 @@ def test_killed_consumer_loses_its_partitions_and_a_live_one_takes_over(
 
 
 @pytest.mark.long
-def test_live_consumer_survives_a_rebalance_that_begins_in_an_advance(
+def test_live_consumer_survives_a_rebalance_that_begins_in_a_clock_advance(
     kafka: Cluster, consumers: dict[str, subprocess.Popen[bytes]]
 ) -> None:
     """The rebalance timeout would pass, too, before the consumer can join again."""

@@ -67,7 +67,7 @@ def test_closed_connection_records_why_it_closed(run):
 
 
 @in_both
-def test_silent_connection_keeps_its_first_reason(run):
+def test_silently_dropped_connection_keeps_its_original_close_reason(run):
     """The client's close after its timeout is not the cause."""
 
     async def body(cluster):

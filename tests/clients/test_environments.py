@@ -111,7 +111,7 @@ def test_django_reads_the_address_in_its_settings(security: str, tmp_path: Path)
 
 
 @pytest.mark.long
-def test_freezegun_imports_no_broker() -> None:
+def test_freezing_time_with_freezegun_imports_no_broker_module() -> None:
     """freezegun reads the names of all modules, also in a run that needs no cluster."""
     code = (
         "import sys, freezegun, minikafka; freezegun.freeze_time('2020-01-01').start(); "

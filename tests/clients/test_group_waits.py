@@ -70,7 +70,7 @@ def test_group_forms_and_consumes_everything(kafka: Cluster, protocol: str) -> N
         assert kafka.group("billing").lag == 0
 
 
-def test_members_of_a_share_group_are_waited_for(kafka: Cluster) -> None:
+def test_wait_for_group_supports_share_groups(kafka: Cluster) -> None:
     """A share group has members and an assignment, and commits no offsets."""
     from confluent_kafka import ShareConsumer
 
@@ -107,7 +107,7 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(
 
 @pytest.mark.long
 @pytest.mark.parametrize("timeout", [None, 0, 3_600])
-def test_wait_returns_for_a_paused_consumer(
+def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
     kafka: Cluster, timeout: float | None, caplog: pytest.LogCaptureFixture
 ) -> None:
     """It never fetches. A short timeout is no error, a long one is not used up, and both warn."""

@@ -80,7 +80,7 @@ def test_marker_and_metadata_delays_work_in_a_simulation(brokers, config, ask, e
     assert (result.error, result.value) == (None, expected)
 
 
-def test_methods_of_the_cluster_return_when_their_change_is_applied():
+def test_cluster_methods_wait_until_their_delayed_metadata_change_is_applied():
     """Only clients see the delay."""
 
     async def scenario(s):

@@ -37,7 +37,7 @@ def test_old_clients_produce_and_consume_legacy_message_sets(
 
 
 @pytest.mark.parametrize(("release", "value_version"), [("3.9", 3), ("4.0", 3), ("4.1", 4)])
-def test_commit_is_stored_in_the_format_of_the_release(
+def test_offset_commit_is_stored_in_the_format_of_the_emulated_kafka_release(
     release: str, value_version: int
 ) -> None:
     """Lag monitors decode these records. A restarted coordinator reads them, too."""

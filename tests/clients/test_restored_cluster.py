@@ -189,7 +189,7 @@ def test_running_client_continues_after_a_restore_that_keeps_clients(
 
 @pytest.mark.long
 @each_app
-def test_plain_restore_undoes_offsets_under_a_running_client(
+def test_restore_rolls_back_log_and_committed_offsets_while_a_client_runs(
     kafka: Cluster, application: Callable[[str], App]
 ) -> None:
     """The log and the committed offsets go back, and the producer connects again."""
@@ -211,7 +211,7 @@ def test_plain_restore_undoes_offsets_under_a_running_client(
 
 @pytest.mark.long
 @each_app
-def test_new_client_does_not_wait_for_members_of_the_snapshot(
+def test_new_consumer_does_not_wait_for_stale_group_members_after_a_restore(
     kafka: Cluster, application: Callable[[str], App]
 ) -> None:
     """The consumer that was a member at the snapshot has left; another one reads at once."""
@@ -271,7 +271,9 @@ def test_running_consumer_that_loses_its_topic_causes_a_warning(kafka: Cluster) 
 
 @pytest.mark.long
 @pytest.mark.filterwarnings("error")
-def test_consumer_that_was_left_open_vanishes_with_its_topic(kafka: Cluster) -> None:
+def test_restore_removes_the_group_of_an_unclosed_consumer_along_with_its_topic(
+    kafka: Cluster,
+) -> None:
     """A test that forgets to close its consumer causes no warning, and leaves no group."""
     kafka.delete_topic("orders")
     snapshot = kafka.snapshot()

@@ -224,7 +224,9 @@ def test_serializer_uses_a_deployed_schema_with_a_reference(cluster, client, kin
     ("status", "times", "works"),
     [(429, 3, True), (503, 3, True), (503, 4, False), (401, 1, False)],
 )
-def test_client_retries_some_errors_three_times(cluster, status, times, works):
+def test_registry_client_retries_after_429_and_503_but_not_after_401(
+    cluster, status, times, works
+):
     """The client repeats a request after 429 and 503, and not after 401."""
     settings = {"url": cluster.schema_registry_url, "retries.wait.ms": 1, "max.retries": 3}
     cluster.fail_schema_registry(status, times=times)

@@ -49,7 +49,7 @@ def test_shipped_experiment_runs_all_its_rows_and_faults(tmp_path, name):
     assert all(row["stored"] for row in rows)
 
 
-def test_throttle_determines_how_long_a_move_takes(tmp_path):
+def test_replication_throttle_determines_how_long_a_reassignment_takes(tmp_path):
     """The log has 6.5 MB, and the first fetches of 1 MiB pass before the throttle takes effect."""
     rows = run(tmp_path, "run", FILES["throttled-move"], "--virtual")
     slow_s, fast_s = (row["faults"][-1]["ended_s"] - row["faults"][-1]["at_s"] for row in rows)

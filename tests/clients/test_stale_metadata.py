@@ -47,7 +47,7 @@ def test_frozen_broker_serves_stale_metadata_until_thawed(run):
     run(body)
 
 
-def test_calming_a_simulation_thaws_frozen_metadata():
+def test_ending_all_simulated_faults_resumes_frozen_metadata_updates():
     seen = []
 
     async def scenario(s):

@@ -28,7 +28,7 @@ async def unanswered(cluster, broker):
 
 @on_linux
 @in_both
-def test_drop_connects_stalls_only_new_connections_until_heal(run):
+def test_drop_connects_fault_stalls_only_new_connections_until_heal(run):
 
     async def body(cluster):
         old = await connected(cluster, "shop")
@@ -78,7 +78,7 @@ def test_connect_hangs_after_a_power_loss_and_is_refused_after_a_kill(run):
 
 @on_linux
 @pytest.mark.parametrize("host", ["", "0.0.0.0", "localhost"])
-def test_drop_connects_works_for_wildcard_and_named_listen_hosts(host):
+def test_drop_connects_fault_works_for_wildcard_and_named_listen_hosts(host):
     """A listener may have a socket for both families, or one for each."""
 
     async def body(cluster):
@@ -90,7 +90,7 @@ def test_drop_connects_works_for_wildcard_and_named_listen_hosts(host):
     on_sockets(body, brokers=1, host=host)
 
 
-def test_drop_connects_accepts_but_stays_silent_outside_linux(monkeypatch):
+def test_drop_connects_fault_accepts_but_stays_silent_outside_linux(monkeypatch):
     """The request is answered after `heal`, and not after the end of a pause."""
     monkeypatch.setattr(FullBacklog, "is_possible", lambda _: False)
 

@@ -76,7 +76,7 @@ def test_topics_exist_before_up_prints_its_addresses() -> None:
     )
 
 
-def test_port_in_use_prints_one_line_and_exit_code_1() -> None:
+def test_port_in_use_prints_a_one_line_error_and_exits_with_1() -> None:
     """A second cluster on the same ports is refused before it begins."""
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))

@@ -23,7 +23,7 @@ __all__: list[str] = []
 KAFKA = {"asked": {"topics": {"~a": {"error_code": "0 NONE", "offset": 5}}}}
 
 
-def test_equal_answers_do_not_differ() -> None:
+def test_comparing_equal_responses_reports_no_difference() -> None:
     assert differences("api/case/v1", KAFKA, KAFKA) == []
 
 
@@ -45,7 +45,7 @@ def test_planted_difference_is_found_at_its_path(
     assert differences("api/case/v1", KAFKA, ours) == [Difference("api/case/v1", path, *values)]
 
 
-def test_null_and_empty_differ() -> None:
+def test_comparison_distinguishes_null_from_empty() -> None:
     """Null is not an empty list, and an empty text is not null."""
     found = differences("api/case/v1", {"a": {"x": None, "y": ""}}, {"a": {"x": [], "y": None}})
     assert [each.path for each in found] == ["a:.x", "a:.y"]
@@ -70,7 +70,7 @@ def test_divergence_entry_explains_only_differences_that_match_its_patterns(
     assert explanation(difference) == (entry if explained else None)
 
 
-def test_tally_counts_a_case_once() -> None:
+def test_case_with_several_differences_is_counted_once() -> None:
     """A case with two unexplained differences is one different case."""
     tally = Tally(expected=3)
     difference = Difference("api/case/v1", "asked:.x", 1, 2)
@@ -99,7 +99,7 @@ def test_request_builder_rejects_a_field_that_no_version_has() -> None:
     assert not hasattr(build(3, 1, topics=[], allow_auto_topic_creation=False), "topic_id")
 
 
-def test_addresses_and_texts_are_masked_but_their_absence_shows() -> None:
+def test_comparison_masks_addresses_and_messages_but_detects_missing_ones() -> None:
     found: Any = load_response_schema(10, 1)
     given = {"throttle_time": timedelta(0), "error_code": ErrorCode.none, "node_id": 3}
     full = found(**given, error_message="why", host="here", port=9092)

@@ -24,7 +24,7 @@ def _expected(tally: Tally, request: pytest.FixtureRequest) -> None:
 @pytest.mark.parametrize(
     ("case", "version"), CASES, ids=[case.at(version) for case, version in CASES]
 )
-def test_case_answers_as_apache_kafka_does(
+def test_each_conformance_case_gets_the_same_responses_as_from_apache_kafka(
     case: Case, version: int, tally: Tally, oracle: Oracle, subject: Subject
 ) -> None:
     """minikafka responds as Apache Kafka does, unless the table explains the difference."""

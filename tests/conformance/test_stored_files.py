@@ -68,7 +68,9 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Any]:
     return data, asyncio.run(_write(data))
 
 
-def test_dump_log_reads_every_file(written: tuple[Path, Any]) -> None:
+def test_kafka_dump_log_reads_every_file_written_by_minikafka(
+    written: tuple[Path, Any],
+) -> None:
     """It finds no damage, and no index that contradicts the log."""
     data, stored = written
     files = [str(path) for path in sorted(data.rglob("*")) if path.name.endswith(KNOWN)]

@@ -15,7 +15,7 @@ MODULES = sorted(
 
 
 @pytest.mark.parametrize("name", MODULES)
-def test_examples_hold(name):
+def test_docstring_examples_pass(name):
     """A module with `>>>` in its text has examples that doctest finds, and they pass."""
     failed, attempted = doctest.testmod(import_module(name))
     assert (failed, attempted > 0) == (0, True)

@@ -68,7 +68,7 @@ def test_marker_from_another_file_does_not_hide_a_test(project):
     ],
 )
 @pytest.mark.parametrize("folder", ["unit", "house", "cluster"])
-def test_cheap_tiers_start_no_cluster_and_no_program(project, folder, test, problem):
+def test_fast_test_tiers_cannot_start_a_cluster_or_a_subprocess(project, folder, test, problem):
     """The same test passes in a folder of real-time tests."""
     plant(project.path, f"tests/{folder}/test_starts.py", f"import subprocess, sys\n{test}")
     result = project.runpytest_inprocess("tests")

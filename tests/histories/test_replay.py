@@ -24,7 +24,7 @@ DIFFERING_STEPS = {
 
 
 @pytest.mark.parametrize("seed", recorded_seeds())
-def test_cluster_state_differs_from_kafka_only_after_the_listed_steps(seed):
+def test_replayed_cluster_state_matches_kafka_except_at_known_differing_steps(seed):
     history = read_history(seed)
     differences = compare(history, replay_in_virtual_time(history), kafka_runs(history))
     states = [difference for difference in differences if difference.kind == "state"]

@@ -110,7 +110,7 @@ def test_ablation_tables_name_only_existing_planted_bugs() -> None:
     assert [name for name in (*used, *EXPLORED) if name not in MUTATIONS] == []
 
 
-def test_every_folder_of_the_protocol_states_rules() -> None:
+def test_every_protocol_package_documents_its_safety_rules() -> None:
     """The checks above read the right folders."""
     stated = stated_rules(ROOT)
     assert all(any(name.startswith(f"{folder}/") for name in stated) for folder in FOLDERS)

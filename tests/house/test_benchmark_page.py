@@ -22,7 +22,7 @@ def test_each_table_has_a_command_that_exists() -> None:
         assert (ROOT / f"{command.split()[2].replace('.', '/')}.py").exists(), command
 
 
-def test_a_table_gets_the_newest_result_of_exactly_its_command(tmp_path: Path) -> None:
+def test_benchmark_table_shows_the_newest_result_of_its_own_command(tmp_path: Path) -> None:
     """Text, tables without a result, and a second writing change nothing."""
     for day, command in ((2, ONE), (1, ONE), (3, f"{ONE} --quick")):
         table = table_of("", "day")

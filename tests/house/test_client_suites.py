@@ -69,7 +69,7 @@ def test_incomplete_checkout_is_named_with_the_fix(
     assert advice in error
 
 
-def test_only_tests_that_pass_on_apache_kafka_alone_are_differences() -> None:
+def test_client_test_is_a_difference_only_if_it_passes_on_kafka_and_fails_here() -> None:
     """A test that ran on one side only says nothing yet."""
     assert differences(RESULTS) == ["b"]
 
@@ -79,7 +79,7 @@ def test_coverage_counts_only_tests_that_ran_on_both_kafka_and_minikafka() -> No
     assert recorded(RESULTS) == {"version": "1.2", **counts, "differences": ["b"]}
 
 
-def test_tests_without_a_broker_are_left_out(tmp_path: Path) -> None:
+def test_client_tests_that_need_no_broker_are_excluded(tmp_path: Path) -> None:
     """Each scenario has a cluster of its own."""
     (tmp_path / "tests").mkdir()
     (tmp_path / "tests" / "test.c").write_text(TABLE)
@@ -96,7 +96,7 @@ def test_client_test_is_killed_at_its_time_limit(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_runner_gets_the_group_protocol(
+def test_librdkafka_suite_gets_its_group_protocol_from_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Both runs have the same tests."""
@@ -147,7 +147,9 @@ def servers(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 @pytest.mark.long
-def test_run_of_some_tests_keeps_the_other_results(tmp_path: Path, servers: list[str]) -> None:
+def test_partial_suite_run_keeps_the_stored_results_of_other_tests(
+    tmp_path: Path, servers: list[str]
+) -> None:
     """`--differing` chooses by the stored results."""
     suite = TwoTests(tmp_path)
     options = Namespace(tests=None, on=None, differing=False, limit=600)

@@ -104,7 +104,7 @@ def test_image_supports_the_variables_and_data_directories_of_other_kafka_images
     assert set(container.DATA_DIRECTORIES) <= set(last(dockerfile, "RUN").split())
 
 
-def test_brokers_agree_about_the_voters(services: dict[str, Service]) -> None:
+def test_compose_brokers_have_the_same_quorum_voters(services: dict[str, Service]) -> None:
     """Each has the same list, is in it under its service's name, and listens where it says."""
     (text,) = {option(service["command"], "--voters") for service in services.values()}
     voters = parse_voters(text)

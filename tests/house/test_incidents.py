@@ -9,7 +9,7 @@ from tools.incidents import FOLDER, read
 INCIDENTS = [read(path) for path in sorted(FOLDER.glob("test_*.py"))]
 
 
-def test_index_has_each_incident_with_its_releases() -> None:
+def test_incident_index_lists_each_incident_with_its_client_releases() -> None:
     """The releases in the index are those that `make incidents` installs."""
     index = (FOLDER / "README.md").read_text("utf-8")
     rows = re.findall(

@@ -94,7 +94,7 @@ def test_benchmark_scores_a_verdict_by_its_exit_code_and_causes(
     assert outcome_of(Design(start=start), exit_code, causes) == outcome
 
 
-def test_each_planted_bug_still_applies() -> None:
+def test_patch_of_each_planted_bug_still_matches_the_source() -> None:
     """Its right text occurs once, and the file is still Python with the wrong text."""
     assert all((ROOT / name).exists() for name in TESTS)
     for name, bug in BUGS.items():

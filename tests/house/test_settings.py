@@ -42,6 +42,6 @@ def test_import_contracts_cover_every_package_folder() -> None:
     assert without_kio == core - {"minikafka.core.wire"}
 
 
-def test_tiers_name_paths_that_exist() -> None:
+def test_test_tier_definitions_name_paths_that_exist() -> None:
     """Otherwise the tests of a renamed folder would move to another tier unnoticed."""
     assert [place for place in MARKER_OF_PATH if not (ROOT / place).exists()] == []

@@ -29,7 +29,7 @@ def foreign_paths(root: Path) -> list[str]:
     return complaints
 
 
-def test_no_file_names_a_path_of_one_machine() -> None:
+def test_no_file_contains_a_machine_specific_path() -> None:
     assert foreign_paths(ROOT) == []
 
 

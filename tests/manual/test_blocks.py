@@ -29,7 +29,7 @@ def test_code_blocks_run(page: str, tmp_path: Path) -> None:
     assert not complaints, "\n\n".join(complaints)
 
 
-def test_nearly_every_block_is_run() -> None:
+def test_nearly_every_code_block_in_the_manual_is_executed() -> None:
     """A block may only stay out of the gate if it needs what the gate does not have."""
     found = [
         f"{page}:{block.line}: {block.note}"

@@ -108,7 +108,7 @@ def source(request: pytest.FixtureRequest, repository: Path) -> str:
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_commands_work_as_printed(
+def test_documented_commands_work_after_a_fresh_install(
     page: str, source: str, repository: Path, tmp_path: Path
 ) -> None:
     """A command fails only if the page shows that it has found a lost record."""

@@ -19,7 +19,7 @@ from minikafka.moved_modules import MOVED
         ("wire.versions", "core.wire.versions"),
     ],
 )
-def test_released_path_is_the_present_module(released, present):
+def test_old_import_path_resolves_to_the_moved_module(released, present):
     """An alias is the same object, so `isinstance` and patches work across both paths."""
     old, new = import_module(f"minikafka.{released}"), import_module(f"minikafka.{present}")
     assert old is new or (hasattr(new, "__path__") and not list(old.__path__))
@@ -31,7 +31,7 @@ def test_unknown_module_below_a_moved_package_is_not_found():
         import_module("minikafka.log.nothing")
 
 
-def test_simulation_of_a_user_loads_nothing_of_the_trials():
+def test_user_simulation_imports_no_selftest_module():
     """`sim.run` with every public kind of fault imports no module of `selftest/`."""
     program = """
 import sys

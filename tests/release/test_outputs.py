@@ -22,7 +22,9 @@ PARSED_OPTIONS = ("--json", "--format", "--junit")
 
 
 @pytest.mark.parametrize("group", GROUPS)
-def test_outputs_keep_their_shapes(group: str, tmp_path: Path) -> None:
+def test_cli_and_http_outputs_keep_the_structure_of_earlier_releases(
+    group: str, tmp_path: Path
+) -> None:
     """The probes run once, and each release is compared with the result."""
     present = run_probes(group, tmp_path)
     known = [each for each in CONTRADICTIONS if each.group == group]
@@ -35,7 +37,7 @@ def test_outputs_keep_their_shapes(group: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("version", OUTPUTS)
-def test_each_route_and_command_has_a_probe(version: str) -> None:
+def test_each_route_and_command_has_an_output_compatibility_check(version: str) -> None:
     """Each route, command and option for machine-readable output has a probe."""
     surface = read_surface(recordings("surface.txt")[version].read_text("utf-8"))
     probes = [name for group in OUTPUTS[version].values() for name in group]
@@ -48,7 +50,7 @@ def test_each_route_and_command_has_a_probe(version: str) -> None:
     assert missing == []
 
 
-def test_each_release_of_the_changelog_is_recorded() -> None:
+def test_each_release_in_the_changelog_has_recorded_outputs() -> None:
     """A release without a recording would have no test."""
     changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
     versions = re.findall(r"^## (\d\S*)$", changelog, re.MULTILINE)[::-1]
@@ -60,7 +62,7 @@ def test_each_release_of_the_changelog_is_recorded() -> None:
 
 
 @pytest.mark.parametrize("entry", CONTRADICTIONS, ids=lambda entry: entry.changelog)
-def test_changelog_explains_each_contradiction(entry: Contradiction) -> None:
+def test_changelog_explains_each_intended_output_incompatibility(entry: Contradiction) -> None:
     """The entry is in the section of the release that follows the last affected one."""
     assert entry.group in GROUPS
     assert set(entry.releases) <= set(OUTPUTS)

@@ -16,7 +16,9 @@ ARCHIVES = recordings("cluster.tar.xz")
 
 
 @pytest.mark.parametrize("version", [*ARCHIVES, "present"])
-def test_folder_of_a_cluster_opens_whole(version: str, tmp_path: Path) -> None:
+def test_cluster_folder_of_an_earlier_release_opens_without_data_loss(
+    version: str, tmp_path: Path
+) -> None:
     """Its contents are there, and new records, schemas and brokers get the next numbers.
 
     The case `present` also shows that the next release can be recorded.

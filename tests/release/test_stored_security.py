@@ -24,7 +24,7 @@ def root(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_users_acls_and_quotas_open_whole(root: Path) -> None:
+def test_users_acls_and_quotas_of_an_earlier_release_are_preserved(root: Path) -> None:
     """Some come from a snapshot of the metadata, and the others from its log."""
     stored = json.loads((root / "contents.json").read_text("utf-8"))
     assert [len(stored[kind]) for kind in ("users", "acls", "quotas")] == [2, 5, 4]
@@ -33,7 +33,7 @@ def test_users_acls_and_quotas_open_whole(root: Path) -> None:
         assert described(broker.bootstrap()) == stored
 
 
-async def test_users_log_in_and_acls_hold(root: Path) -> None:
+async def test_logins_and_acls_stored_by_an_earlier_release_still_work(root: Path) -> None:
     """No response shows the stored keys of a user, so only a login can check them."""
 
     async def send(bootstrap: str, user: str) -> int:

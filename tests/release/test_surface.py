@@ -13,12 +13,12 @@ RELEASED = recordings("surface.txt")
 
 
 @pytest.mark.parametrize("released", RELEASED.values(), ids=list(RELEASED))
-def test_released_surface_is_still_there(released: Path) -> None:
+def test_public_api_of_earlier_releases_is_still_available(released: Path) -> None:
     """No name, parameter, option, route or field is gone; docs/maintainers/maintaining.md has the steps."""
     assert removals(read_surface(released.read_text("utf-8")), current_surface()) == []
 
 
-def test_surface_survives_its_text() -> None:
+def test_public_api_listing_round_trips_through_text() -> None:
     """A written surface is read back whole, long lines included."""
     surface = {"f takes": tuple(f"parameter_{number}=" for number in range(20)), "C has": ()}
     assert read_surface(surface_text(surface)) == surface
@@ -38,11 +38,13 @@ def test_surface_survives_its_text() -> None:
         ("f has a b", ["f takes: gone"]),
     ],
 )
-def test_calls_that_would_fail_are_found(new: str, problems: list[str]) -> None:
+def test_signature_changes_that_break_existing_calls_are_detected(
+    new: str, problems: list[str]
+) -> None:
     """A call breaks if a parameter goes, moves or becomes required."""
     assert removals(read_surface("f takes a b="), read_surface(new)) == problems
 
 
-def test_missing_member_is_found() -> None:
+def test_removed_public_api_member_is_detected() -> None:
     """New members do no harm; missing ones do."""
     assert removals(read_surface("C has a b"), read_surface("C has b c")) == ["C has a: gone"]

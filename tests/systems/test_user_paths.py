@@ -171,7 +171,9 @@ def payments(tmp_path: Path) -> tuple[str, ...]:
     )
 
 
-def test_check_finds_the_loss_of_a_program(payments: tuple[str, ...], tmp_path: Path) -> None:
+def test_check_detects_a_program_that_loses_records(
+    payments: tuple[str, ...], tmp_path: Path
+) -> None:
     """The program commits before it writes."""
     program = ("--seed", "0", "--", sys.executable, "payments.py")
     text = run(*MINIKAFKA, *payments, *program, code=1, folder=tmp_path)
@@ -179,7 +181,9 @@ def test_check_finds_the_loss_of_a_program(payments: tuple[str, ...], tmp_path: 
 
 
 @pytest.mark.skipif(system.HAS_SIGTERM, reason="this system can make each fault")
-def test_fault_that_the_system_lacks_is_refused(payments: tuple[str, ...]) -> None:
+def test_fault_unsupported_on_this_operating_system_is_refused(
+    payments: tuple[str, ...],
+) -> None:
     """In one line, before the program starts."""
     text = run(*MINIKAFKA, *payments, "--fault", "stop", "--", "missing", code=2)
     assert text.count("\n") == 1

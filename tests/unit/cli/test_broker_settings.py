@@ -33,7 +33,9 @@ def test_unreadable_properties_file_is_named_in_the_error(
     assert message in str(raised.value)
 
 
-def test_one_line_lists_all_settings_without_effect(capsys: pytest.CaptureFixture[str]) -> None:
+def test_one_warning_lists_all_settings_without_effect(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """Missing parts, and unknown names with a suggestion."""
     config = {
         "num.partitions": "3",
@@ -54,7 +56,7 @@ def test_one_line_lists_all_settings_without_effect(capsys: pytest.CaptureFixtur
     )
 
 
-def test_no_line_if_all_settings_have_an_effect(capsys: pytest.CaptureFixture[str]) -> None:
+def test_no_warning_if_all_settings_have_an_effect(capsys: pytest.CaptureFixture[str]) -> None:
     warn_about_unused_settings(
         "minikafka up", {"num.partitions": "3", "listeners": "PLAINTEXT://:1"}
     )

@@ -91,7 +91,7 @@ def test_json_option_prints_the_verdict_as_one_object(
 
 
 @pytest.mark.long
-def test_setting_that_prevents_a_finding_is_reported(
+def test_check_reports_a_client_setting_that_made_the_bug_disappear(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     arguments = ["check", "shop:reader", "--topic", "orders"]

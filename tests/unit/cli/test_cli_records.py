@@ -17,7 +17,7 @@ from minikafka.cluster.views.partition_state import Record
 RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
 
 
-def test_key_stands_before_the_first_separator() -> None:
+def test_record_key_is_the_text_before_the_first_separator() -> None:
     """The rest of the line, further separators included, is the value."""
     assert parse_line_as_record(b"k::a::b", b"::", ()) == Outgoing(b"k", b"a::b")
 
@@ -45,7 +45,7 @@ def test_no_records_make_no_batch() -> None:
     assert list(split_into_batches([])) == []
 
 
-def test_line_cut_by_a_chunk_is_put_together() -> None:
+def test_input_line_split_across_chunks_is_reassembled() -> None:
     """An incomplete line waits for the next chunk."""
     lines, rest = split_lines(b"", b"one\ntw")
     assert (lines, rest) == ([b"one"], b"tw")

@@ -63,7 +63,9 @@ def test_variable_values_are_parsed_like_properties(tmp_path: Path) -> None:
     assert image.without_effect[1] == "KAFKA_HEAP_OPTS"
 
 
-def test_listeners_follow_the_advertised_ones_except_at_bitnami(tmp_path: Path) -> None:
+def test_listeners_default_to_the_advertised_ports_except_with_bitnami_variables(
+    tmp_path: Path,
+) -> None:
     """An empty variable counts as missing."""
     advertised = "A://kafka:1,B://[::1]:2"
     variables = {"KAFKA_ADVERTISED_LISTENERS": advertised, "KAFKA_LISTENERS": ""}
@@ -81,7 +83,7 @@ def test_initial_controllers_are_the_voters(tmp_path: Path) -> None:
     assert image_settings(variables, tmp_path).voters == ["0@a:9093", "1@b:9093"]
 
 
-def test_keystore_and_passwords_are_in_the_folder_for_secrets(tmp_path: Path) -> None:
+def test_keystore_and_passwords_are_read_from_the_secrets_directory(tmp_path: Path) -> None:
     """A missing file is named with its variable."""
     variables = {
         "KAFKA_ADVERTISED_LISTENERS": "SSL://kafka:9093",
@@ -122,7 +124,7 @@ def test_bitnami_gives_each_listener_its_own_users(tmp_path: Path) -> None:
         image_settings(WITH_SASL | {"KAFKA_CLIENT_USERS": "ann,bo"}, tmp_path)
 
 
-def test_bitnami_has_no_default_user_beside_a_jaas_file(tmp_path: Path) -> None:
+def test_bitnami_default_user_is_not_created_if_a_jaas_file_exists(tmp_path: Path) -> None:
     """The file is mounted where the image looks for it, or KAFKA_OPTS names it."""
     named = {
         "KAFKA_CFG_LISTENERS": "SASL_PLAINTEXT://:1",
@@ -138,7 +140,7 @@ def test_bitnami_has_no_default_user_beside_a_jaas_file(tmp_path: Path) -> None:
     ] * 2
 
 
-def test_bitnami_finds_its_certificates(tmp_path: Path) -> None:
+def test_certificates_are_loaded_from_the_bitnami_directory(tmp_path: Path) -> None:
     """Keystores are paths, PEM files are texts, and clients need a certificate by default."""
     variables = {"KAFKA_CFG_LISTENERS": "SSL://:1", "KAFKA_CERTIFICATE_PASSWORD": "p"}
     keys = write(tmp_path, "opt/bitnami/kafka/config/certs/kafka.keystore.jks", "")

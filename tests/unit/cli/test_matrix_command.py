@@ -32,7 +32,9 @@ def _without_workers(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(matrix_command, "run_seeds", expected_runs)
 
 
-def test_pipe_gets_a_sentence_for_each_cell(capsys: pytest.CaptureFixture[str]) -> None:
+def test_piped_output_has_one_sentence_per_matrix_cell(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """The exit code is 0 if each cell is as Kafka's rules say."""
     assert run(["matrix", "--row", "acks=0", "--fault", "leader-killed", "--seeds", "2"]) == 0
     first, *_ = capsys.readouterr().out.splitlines()
@@ -47,7 +49,7 @@ def test_json_has_the_settings_and_the_seeds(capsys: pytest.CaptureFixture[str])
     assert cell["outcomes"] == {"unavailable": {"runs": 5, "first_seed": 0}}
 
 
-def test_wrong_outcome_is_an_error(
+def test_unexpected_outcome_fails_the_matrix_command(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It is named on stderr, and the exit code is 1."""

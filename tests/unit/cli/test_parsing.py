@@ -34,7 +34,7 @@ def test_malformed_topic_option_is_refused(text: str) -> None:
         parse_topic(text)
 
 
-def test_value_of_a_pair_may_hold_the_separator() -> None:
+def test_value_of_a_key_value_option_may_contain_the_separator() -> None:
     """Only the first equals sign separates; a later pair of the same key wins."""
     assert parse_pairs("--config", ["a=1", "b=x=y", "a=2"]) == {"a": "2", "b": "x=y"}
 

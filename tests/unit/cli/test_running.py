@@ -35,7 +35,7 @@ def test_signal_lets_the_command_clean_up() -> None:
     assert run_until_signal(lingering(0), exit_on_second_signal=True) == 0
 
 
-def test_second_signal_exits_at_once_if_hurry_is_set(
+def test_second_signal_exits_immediately_if_forced_exit_is_enabled(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     codes: list[int] = []

@@ -104,7 +104,7 @@ def test_unhealthy_partitions_are_listed_before_busy_ones() -> None:
     assert "and 2 more partitions" in few[-2]
 
 
-def test_groups_are_shown_with_their_lag_and_names_are_no_markup() -> None:
+def test_top_shows_group_lag_and_does_not_render_names_as_markup() -> None:
     """The lag is a sum; rich does not read square brackets as markup."""
     group = {
         "group_id": "[red]shop[/red]",

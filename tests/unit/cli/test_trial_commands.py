@@ -34,7 +34,7 @@ def quick(monkeypatch: pytest.MonkeyPatch) -> pytest.MonkeyPatch:
 
 
 @pytest.mark.slow
-def test_trial_without_violation_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:
+def test_passing_trial_prints_one_line(capsys: pytest.CaptureFixture[str]) -> None:
     """A trial of one virtual second succeeds and prints one line."""
     assert main(["trial", "--seed", "7", "--seconds", "1", "--profile", "calm"]) == 0
     printed = capsys.readouterr().out
@@ -80,7 +80,7 @@ def test_timeline_option_prints_the_timeline(capsys: pytest.CaptureFixture[str])
     ],
 )
 @pytest.mark.parametrize("how", [[], ["--in-process"]])
-def test_profile_or_mutation_that_is_not_there_is_bad_usage(
+def test_unknown_profile_or_mutation_is_a_usage_error(
     option: str, said: str, how: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The message says where the valid names are."""
@@ -92,7 +92,7 @@ def test_profile_or_mutation_that_is_not_there_is_bad_usage(
 
 
 @pytest.mark.parametrize("seeds", ["", "3", "a:b", "5:5", "5:3", "-1:3", "1:2:3"])
-def test_seeds_that_are_no_range_are_bad_usage(
+def test_malformed_seed_range_is_a_usage_error(
     seeds: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The end must be greater than the first seed."""
@@ -102,7 +102,7 @@ def test_seeds_that_are_no_range_are_bad_usage(
     )
 
 
-def test_json_is_the_whole_report(
+def test_json_option_prints_the_whole_trial_report(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """With `--json` the report is the only output."""
@@ -143,7 +143,7 @@ def test_trials_list_failing_seeds_with_replay_commands(
     assert printed.err == ""
 
 
-def test_trials_without_violation_are_one_line(
+def test_passing_trials_print_a_one_line_summary(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Only the summary, and exit code 0."""
@@ -206,7 +206,7 @@ def test_missing_client_library_error_has_the_install_command(
 
 
 @pytest.mark.long
-def test_worker_that_cannot_start_is_one_line(
+def test_worker_startup_failure_prints_a_one_line_error(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     quick.setattr(commands, "TARGET", "no_such_module:f")
@@ -223,7 +223,7 @@ def test_write_option_cannot_be_combined_with_json(capsys: pytest.CaptureFixture
 
 
 @pytest.mark.long
-def test_violation_is_written_as_a_test(
+def test_write_option_saves_a_violation_as_a_regression_test(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The time is over at once: the test has the faults of the trial."""

@@ -29,7 +29,7 @@ async def test_schema_preloading_yields_to_the_loop_after_each_schema(
     assert all("turn" in pair for pair in pairwise(steps))
 
 
-def test_only_served_versions_are_loaded_ahead() -> None:
+def test_schemas_are_preloaded_only_for_supported_api_versions() -> None:
     """A version that is not served has no schema here; Produce and Fetch have codecs."""
     for key, versions in up._PRELOADED_VERSIONS.items():
         assert key not in (ApiKey.PRODUCE, ApiKey.FETCH)
@@ -63,7 +63,7 @@ def test_consumer_group_schemas_are_preloaded(key: ApiKey) -> None:
         ),
     ],
 )
-def test_an_option_without_effect_is_named(
+def test_up_warns_about_an_option_that_has_no_effect(
     config: str, complaint: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """As one in a file, and as `minikafka broker` does."""
@@ -73,7 +73,7 @@ def test_an_option_without_effect_is_named(
     assert capsys.readouterr().err == complaint
 
 
-def test_http_api_allows_the_hosts_of_the_options() -> None:
+def test_http_api_accepts_host_names_given_in_the_command_options() -> None:
     """The name of a container or a proxy, besides the advertised one."""
     options = UpOptions(advertised_host="kafka.test", http_allowed_hosts=("kafka", "proxy"))
     server = up._build_http_server(AsyncCluster(1), options)

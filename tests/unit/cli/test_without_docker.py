@@ -11,7 +11,7 @@ from minikafka.cli.without_docker import rewrite_listeners_for_localhost
 from minikafka.core.base.config_listeners import client_listeners
 
 
-def test_advertised_port_is_a_published_port() -> None:
+def test_advertised_port_setting_does_not_change_the_listening_port() -> None:
     """The image wurstmeister/kafka listens on port 9092, whatever it advertises."""
     config = {"advertised.port": "29092"}
     rewrite_listeners_for_localhost(config, UpOptions(), has_client=False)
@@ -41,7 +41,7 @@ def test_no_broker_advertises_the_port_of_another(port: int) -> None:
         ({}, {"security": "ssl"}),
     ],
 )
-def test_other_listeners_override_the_advertised_port(
+def test_advertised_port_setting_is_ignored_if_listeners_are_configured_otherwise(
     more: dict[str, str], options: dict[str, Any]
 ) -> None:
     """It stays in the config, so it is listed as a setting without effect."""

@@ -12,7 +12,7 @@ VALUES = [
 ]
 
 
-def test_each_axis_covers_its_value_with_few_distinct_numbers() -> None:
+def test_axis_spans_its_maximum_value_with_a_few_distinct_ticks() -> None:
     """This holds from nothing to millions."""
     for value in VALUES:
         axes = {4: linear_axis(value), 5: log_axis(0, value), 9: time_axis(value, 9)}
@@ -27,7 +27,7 @@ def test_each_axis_covers_its_value_with_few_distinct_numbers() -> None:
             )
 
 
-def test_ticks_are_round() -> None:
+def test_axis_ticks_are_round_numbers() -> None:
     """Counts get whole numbers, and an hour gets minutes."""
     assert linear_axis(3, 3).ticks == (0, 1, 2, 3)
     assert linear_axis(1).ticks == (0, 1)

@@ -13,9 +13,7 @@ pytestmark = pytest.mark.realtime
 ECHO = "import sys; print(sys.stdin.read(), end='rest'); sys.exit('a\\nb\\nc\\nd')"
 
 
-async def test_selected_streams_go_to_the_callback_and_the_others_to_the_error_message() -> (
-    None
-):
+async def test_child_output_not_sent_to_the_callback_appears_in_the_error_message() -> None:
     """The last line needs no line break."""
     lines: list[str] = []
     command = [sys.executable, "-c", ECHO]

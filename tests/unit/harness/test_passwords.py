@@ -49,7 +49,7 @@ def test_reports_have_no_password(given: dict[str, Any], tmp_path: Path) -> None
 
 @pytest.mark.parametrize("option", ["env", "header"])
 @pytest.mark.parametrize("value", ["s3cr3t", "it's\ns3cr3t", "{http}/hooks/s3cr3t"])
-def test_files_leave_out_a_value_that_is_not_known_to_be_harmless(option, value, tmp_path):
+def test_report_files_mask_option_values_that_could_be_secrets(option, value, tmp_path):
     pairs = (f"ANYTHING={value}", "BROKER={address}", "DATABASE={dir}/shop.db")
     files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
     options = CheckOptions(program=("worker",), **files, **{option: pairs})

@@ -25,12 +25,14 @@ def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
     assert record.partition == partition_for_key(b"k", 50)
 
 
-def test_object_with_further_fields_is_a_plain_value() -> None:
+def test_json_object_with_extra_fields_is_read_as_a_plain_record_value() -> None:
     line = '{"key": "k", "value": 1, "unit": "kg"}'
     assert parse_records_or_values(line, "in", "--input") == [line]
 
 
-def test_events_with_a_key_and_a_value_stay_values_with_a_warning(tmp_path, caplog) -> None:
+def test_ambiguous_json_with_key_and_value_fields_is_read_as_a_value_with_a_warning(
+    tmp_path, caplog
+) -> None:
     (tmp_path / "events").write_text(HAND_WRITTEN)
     (source,) = read_sources("@events", {}, tmp_path)
     assert source.lines == [HAND_WRITTEN]

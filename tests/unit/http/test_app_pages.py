@@ -36,7 +36,7 @@ async def ask(
     return await app.handle(request)
 
 
-async def test_console_is_at_the_root_under_a_strict_policy() -> None:
+async def test_console_is_served_at_the_root_with_a_strict_content_security_policy() -> None:
     """The page loads only its own scripts and styles, and no page can frame it."""
     answer = await ask("/")
     assert (answer.status, answer.headers["Content-Type"]) == (200, "text/html; charset=utf-8")

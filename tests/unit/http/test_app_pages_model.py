@@ -86,7 +86,7 @@ def test_lag_of_a_down_broker_is_unknown() -> None:
     }
 
 
-def test_links_are_cut_one_by_one_and_healed_at_once() -> None:
+def test_console_model_tracks_each_cut_link_and_clears_all_on_heal() -> None:
     """Each direction of a link is separate."""
     cut = ("partition", {"time_ms": 1, "a": [3], "b": [1], "oneway": False})
     assert after([HELLO, cut], "[...model.cuts]") == ["1>2", "3>1", "1>3"]

@@ -65,7 +65,7 @@ def test_other_forms_of_bytes_are_refused(value: object) -> None:
 
 
 @pytest.mark.parametrize(("given", "acks"), [(1, 1), ("-1", -1), ("0", 0), (" ALL", -1)])
-def test_acks_is_a_number_or_a_text(given: object, acks: int) -> None:
+def test_acks_field_accepts_a_number_or_a_string(given: object, acks: int) -> None:
     """Missing fields have their defaults."""
     body = validate_value({"records": [{}], "acks": given}, NewRecordsBody, "it")
     assert (body.acks, body.timeout_ms, body.records[0].headers) == (acks, 30_000, [])
@@ -120,7 +120,9 @@ def test_error_names_the_field_the_problem_and_the_fix(
         (FETCH["isolation"].type, "READ_COMMITTED", "read_committed"),
     ],
 )
-def test_text_of_a_url_is_read_as_its_type(kind: Any, text: str, read: object) -> None:
+def test_url_parameter_is_converted_to_its_declared_type(
+    kind: Any, text: str, read: object
+) -> None:
     """Parameters in a URL are strings."""
     assert parse_url_parameter(text, kind, "it") == read
 
@@ -128,7 +130,7 @@ def test_text_of_a_url_is_read_as_its_type(kind: Any, text: str, read: object) -
 @pytest.mark.parametrize(
     "text", ["", "+1", "0x1", "1_0", "١", "1e1", " 1", "9" * 20, "null", "\udcff"]
 )
-def test_number_in_a_url_is_decimal_digits(text: str) -> None:
+def test_numeric_url_parameter_accepts_only_decimal_digits(text: str) -> None:
     """`int` and msgspec accept more formats than the API."""
     with pytest.raises(HttpError):
         parse_url_parameter(text, Count | None, "it")

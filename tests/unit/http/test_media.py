@@ -56,7 +56,9 @@ def test_bytes_round_trip_in_json_and_msgpack(data: bytes | None, media: Media) 
 
 
 @given(body=st.binary(max_size=60), media=st.sampled_from(BOTH))
-def test_any_bytes_are_read_or_refused(body: bytes, media: Media) -> None:
+def test_arbitrary_request_body_is_parsed_or_rejected_cleanly(
+    body: bytes, media: Media
+) -> None:
     """Invalid bytes give a 400, never another error."""
     refusals = []
     try:

@@ -71,7 +71,7 @@ def test_metrics_reflect_the_cluster_state() -> None:
         assert line in lines
 
 
-def test_names_are_documented() -> None:
+def test_metric_names_are_documented() -> None:
     """docs/http.md has a row for each metric and no other rows."""
     document = Path(__file__).parents[3] / "docs" / "http.md"
     rows = re.findall(r"^\| `(minikafka_\w+)`", document.read_text("utf-8"), re.MULTILINE)

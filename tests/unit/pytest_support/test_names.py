@@ -54,7 +54,7 @@ def test_fixtures(kafka, kafka_session):
         ("later", (*OURS, "-p", "later")),
     ],
 )
-def test_names_of_the_project_take_precedence(pytester, module, plugins):
+def test_project_options_and_fixtures_override_those_of_the_plugin(pytester, module, plugins):
     pytester.makepyfile(**{module: PROJECT}, test_project=TESTS)
     pytester.makeini("[pytest]\nkafka_env = staging\nkafka_testcontainers = cp-kafka")
     pytester.syspathinsert()
@@ -62,14 +62,14 @@ def test_names_of_the_project_take_precedence(pytester, module, plugins):
     result.assert_outcomes(passed=2)
 
 
-def test_our_fixture_does_not_use_the_address_of_the_project(pytester):
+def test_kafka_fixture_ignores_a_bootstrap_option_defined_by_the_project(pytester):
     pytester.makeconftest("def pytest_addoption(parser): parser.addoption('--kafka-bootstrap')")
     pytester.makepyfile("def test_fault(kafka): kafka.crash(1)")
     pytester.runpytest_inprocess(*OURS, "--kafka-bootstrap=::").assert_outcomes(passed=1)
 
 
 @pytest.mark.parametrize("option", ["--sim-seed=abc", "--sim-jobs=0", "--kafka-bootstrap"])
-def test_invalid_value_of_our_option_is_a_usage_error(pytester, option):
+def test_invalid_value_of_a_plugin_option_is_a_usage_error(pytester, option):
     result = pytester.runpytest_inprocess(*OURS, option)
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines([f"*argument {option.partition('=')[0]}: *"])

@@ -37,6 +37,8 @@ do = "set_config"
         ),
     ],
 )
-def test_impossible_change_is_refused_with_its_fix(lines, message):
+def test_invalid_config_change_in_an_experiment_is_rejected_with_a_suggested_fix(
+    lines, message
+):
     with pytest.raises(ValueError, match=message):
         read_sweep(FILE + lines.replace("; ", "\n"), Path("a.toml"), {})

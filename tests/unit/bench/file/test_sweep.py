@@ -110,7 +110,7 @@ def refusal(text=FILE, changes=None, **options):
         ("  20,", "  -1,", 32, "rate must be a number from"),
     ],
 )
-def test_mistake_names_its_line_and_the_fix(right, wrong, line, words):
+def test_experiment_file_error_names_its_line_and_the_fix(right, wrong, line, words):
     """The line is right even in arrays of tables, inline tables and multi-line values."""
     assert right in FILE
     message = refusal(FILE.replace(right, wrong))
@@ -123,7 +123,7 @@ def test_error_in_an_override_names_the_set_option():
     assert refusal(changes={"producers.rate": "x"}).startswith("--set producers.rate: ")
 
 
-def test_mistake_in_a_choice_names_the_line_of_the_choice():
+def test_error_in_a_choices_table_names_its_line():
     text = f'{FILE}mode = ["a"]\n[choices.mode]\nb.seconds = 1\na.secnds = 9\n'
     assert refusal(text).startswith("a.toml, line 39: there is no key 'secnds'")
 
@@ -162,7 +162,7 @@ def test_clients_keyword_expands_to_all_producers_and_consumers():
     ]
 
 
-def test_words_may_differ_in_case_spaces_and_quotes():
+def test_experiment_file_tolerates_differences_in_case_spacing_and_quoting():
     """Dotted keys need no quotes."""
     typed = FILE.replace("seconds = 5", 'Seconds = "5"').replace('"isolate"', '" Isolate"')
     typed = typed.replace("leader of orders-0", "The Leader  of orders-0")
@@ -171,7 +171,7 @@ def test_words_may_differ_in_case_spaces_and_quotes():
     assert rows(typed) == rows()
 
 
-def test_sweep_makes_every_combination_and_set_fixes_one_key():
+def test_sweep_runs_every_combination_except_for_keys_pinned_by_the_set_option():
     """The last key changes fastest."""
     text = f'{FILE}"faults.strike.at" = [1, 2]\n'
     found = [(r.experiment.producers[0].rate, r.experiment.faults[0].at) for r in rows(text)]
@@ -181,7 +181,7 @@ def test_sweep_makes_every_combination_and_set_fixes_one_key():
     assert fixed[0].experiment.topics["orders"].config == {"retention.ms": 9}
 
 
-def test_too_many_rows_are_refused():
+def test_sweep_with_too_many_combinations_is_rejected():
     assert "use at most 1,000" in refusal(changes={"sweep.seed": list(range(501))})
 
 
@@ -198,7 +198,7 @@ def test_file_can_give_every_argument_of_a_fault(name):
     assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}}.get(name, set())
 
 
-def test_after_key_is_passed_to_the_drop_idle_fault():
+def test_drop_idle_fault_receives_its_after_setting_from_the_file():
     text = FILE.replace('"isolate"', '"drop_idle"').replace(
         'broker = "leader of orders-0"', "after = 9"
     )

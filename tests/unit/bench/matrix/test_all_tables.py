@@ -16,13 +16,13 @@ def test_every_matrix_cell_declares_its_expected_outcomes() -> None:
             assert set("".join(groups).upper()) <= {*LETTERS, "."}
 
 
-def test_every_loss_has_a_reason() -> None:
+def test_every_expected_data_loss_in_the_fault_matrix_has_an_explanation() -> None:
     for cell in all_cells():
         if "L" in cell.expected.upper():
             assert cell.table.reason(cell.row, cell.column.name), cell.key
 
 
-def test_cell_is_found_by_its_key() -> None:
+def test_fault_matrix_cell_is_found_by_its_key() -> None:
     for cell in all_cells():
         assert cell_of(cell.key) is cell
 
@@ -44,7 +44,9 @@ def test_settings_filter_selects_the_matching_rows() -> None:
         ("lose-response", "response-lost"),
     ],
 )
-def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: str) -> None:
+def test_plain_fault_name_selects_the_matrix_column_that_targets_the_leader(
+    fault: str, column: str
+) -> None:
     """The matrix takes the names that the cluster, `check` and `bench` use."""
     assert select_matrix_cells([], [fault]) == select_matrix_cells([], [column]) != []
 
@@ -58,6 +60,8 @@ def test_name_of_a_fault_chooses_the_column_of_the_leader(fault: str, column: st
         ([], ["leader-kiled"], "choose from leader-killed"),
     ],
 )
-def test_unknown_names_are_refused(rows: list[str], faults: list[str], message: str) -> None:
+def test_unknown_matrix_filter_names_are_rejected(
+    rows: list[str], faults: list[str], message: str
+) -> None:
     with pytest.raises(ValueError, match=message):
         select_matrix_cells(rows, faults)

@@ -16,7 +16,7 @@ def results() -> list[CellResult]:
     return made
 
 
-def test_page_is_the_same_from_stored_results() -> None:
+def test_matrix_page_is_reproducible_from_stored_results() -> None:
     """Stored results give the same page, so `make docs` need not run the matrix."""
     assert render_page(results_from_json(results_to_json(results()))) == render_page(results())
 
@@ -39,7 +39,7 @@ def test_page_explains_each_fault_and_each_loss() -> None:
     assert not any("| |" in line for line in lines)
 
 
-def test_grid_has_a_line_for_each_row() -> None:
+def test_text_grid_prints_one_line_per_matrix_row() -> None:
     """Cells that did not run are empty."""
     columns, rows = results_grid(results()[:2])
     assert columns == ["settings", "leader killed", "leader power loss"]

@@ -44,7 +44,7 @@ def test_timeline_shows_faults_losses_and_the_length_of_each_pause() -> None:
         assert measured == pytest.approx(lengths, abs=0.01)
 
 
-def test_rows_share_scales_that_a_burst_does_not_flatten() -> None:
+def test_charts_share_an_axis_scale_that_ignores_short_bursts() -> None:
     """The curve of each row lies at its rate, and the chart states the height of the burst."""
     chart = fromstring(timeline_chart(results_of(paused_row(2), paused_row(2, rate=100))))
     panels = of_class(chart, "throughput")
@@ -67,7 +67,7 @@ def curve(series: Series, panel: str) -> tuple[str, dict[str, int]]:
     return of_class(found, "curve")[-1].attrib["d"], levels
 
 
-def test_a_single_low_step_survives_in_a_long_run() -> None:
+def test_downsampled_chart_keeps_a_single_low_value() -> None:
     """Several values share a column of pixels, and the extreme one is drawn."""
     for low in range(600, 604):
         sizes: list[int | None] = [1 if index == low else 3 for index in range(3600)]
@@ -75,7 +75,7 @@ def test_a_single_low_step_survives_in_a_long_run() -> None:
         assert f"V{levels['1']}H" in path
 
 
-def test_batches_are_drawn_as_a_steady_rate_and_one_line() -> None:
+def test_periodic_batches_are_charted_as_a_steady_rate_without_gaps() -> None:
     """A client that sends twice a second leaves four of five steps empty."""
     batches = Series(0.1, [500.0, 0, 0, 0, 0] * 60, [], [10.0, None, None, None, None] * 60)
     path, levels = curve(batches, "throughput")
@@ -85,7 +85,7 @@ def test_batches_are_drawn_as_a_steady_rate_and_one_line() -> None:
     assert curve(batches, "latency")[0].count("M") == 2
 
 
-def test_bars_agree_with_the_axis() -> None:
+def test_bar_lengths_match_the_axis_scale() -> None:
     """The length comes from the figure's value, which may be missing, and not from its text."""
     rows = [
         ExperimentRow(figures={"x": "any text"}, recovered_s=value, lost=n)

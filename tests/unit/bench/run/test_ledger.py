@@ -67,7 +67,7 @@ def test_range_based_counts_match_a_record_by_record_count(acked, stored):
     assert log.reordered[0] == sum(n < max(firsts[: i + 1]) for i, n in enumerate(firsts))
 
 
-def test_records_that_retention_deleted_unread_are_unknown():
+def test_records_deleted_by_retention_before_being_read_have_an_unknown_outcome():
     """A record is lost only if the run has read the offset at which it was acknowledged."""
     account = ledger()
     for number in range(8):
@@ -93,7 +93,7 @@ def test_record_missing_from_a_lagging_log_is_unknown_instead_of_lost():
     ]
 
 
-def test_latency_counts_from_the_planned_time():
+def test_latency_is_measured_from_the_scheduled_send_time():
     """A stall of 2 s delays 200 of 300 records, although they are sent together after it."""
     account = ledger()
     for number in range(100):
@@ -104,7 +104,7 @@ def test_latency_counts_from_the_planned_time():
     assert 490 <= latency.p50 <= 520
 
 
-def test_time_between_two_planned_records_is_no_pause():
+def test_gap_between_scheduled_sends_does_not_count_as_a_stall():
     """A pause begins when a record is due."""
     account = ledger(rate=0.1)
     account.record_acks(0, AckedRun(0, 0, 1, 0.25, 0))
@@ -115,7 +115,7 @@ def test_time_between_two_planned_records_is_no_pause():
     assert account.stalls.longest_s == 5.0
 
 
-def test_each_planned_record_has_one_state_for_the_producer_and_one_for_the_group():
+def test_each_record_gets_exactly_one_produce_outcome_and_one_consume_outcome():
     """Records that the group has not reached are pending, not skipped."""
     account = ledger()
     account.sent[0].add(0, 8)
@@ -150,7 +150,7 @@ def test_ledger_memory_stays_bounded_in_an_hour_long_run():
     assert round(sum(series.acknowledged) * series.step_s, -2) == 36_000
 
 
-def test_pause_of_a_command_counts_from_the_first_record_that_waits():
+def test_external_consumer_stall_is_measured_from_the_oldest_uncommitted_record():
     """Later records do not shorten it, and a time without records is no pause."""
     account = ledger()
     account.record_end_offset(PLACE, 1, 1.0)

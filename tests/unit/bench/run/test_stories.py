@@ -20,7 +20,7 @@ LOGIN = {"client_config": {"security.protocol": "SSL"}}
         ({}, {"value": "order-{n}", "record_bytes": 5}, "record_bytes"),
     ],
 )
-def test_key_without_an_effect_gets_a_note(cluster, producer, unused):
+def test_experiment_setting_without_an_effect_is_noted_in_the_report(cluster, producer, unused):
     """The note names exactly the keys that the run does not use."""
     content = {"cluster": cluster, "producers": [{"topic": "orders", **producer}]}
     notes = list(describe_unused_settings(msgspec.convert(content, Experiment)))
