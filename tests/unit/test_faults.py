@@ -91,7 +91,7 @@ STEPS = [
 
 
 @pytest.mark.realtime
-def test_faults_apply_to_a_cluster_which_publishes_them():
+def test_faults_applied_to_a_cluster_are_published_as_events():
     """The values that a cluster publishes equal those that were applied."""
     seen = []
     with Cluster() as cluster:
@@ -102,7 +102,7 @@ def test_faults_apply_to_a_cluster_which_publishes_them():
 
 
 @pytest.mark.parametrize("target", ["s", "s.cluster"])
-def test_faults_apply_to_a_simulation_which_publishes_them(target):
+def test_faults_applied_to_a_simulation_are_published_as_events(target):
     """A simulation and its cluster take the same values."""
     seen = []
 
@@ -230,7 +230,7 @@ def test_simulation_rejects_invalid_link_faults(network):
     assert sim.run(scenario, seed=1, voters=1).error is None
 
 
-def test_simulation_accepts_released_calls_and_logs_those_without_effect(caplog):
+def test_simulation_accepts_legacy_network_fault_calls_and_logs_ineffective_ones(caplog):
     async def scenario(s):
         s.host("shop")
         for name, arguments in RELEASED_IN_SIMULATION:

@@ -76,7 +76,7 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
 
 
 @pytest.mark.long
-def test_pytest_does_not_rewrite_the_package(project: pytest.Pytester) -> None:
+def test_pytest_does_not_rewrite_assertions_in_the_package(project: pytest.Pytester) -> None:
     """The modules that the fixture imports are compiled as they are, which is much quicker."""
     project.makepyfile(
         """
@@ -206,7 +206,7 @@ def test_failed_simulation_prints_one_message_with_the_replay_command(
         (["--sim-in-process", "--sim-seed=5"], False),
     ],
 )
-def test_options_choose_the_seeds(
+def test_pytest_options_select_the_simulation_seeds(
     project: pytest.Pytester, options: list[str], passes: bool
 ) -> None:
     """One seed alone, fewer than the test says, or one in the process of the tests."""
@@ -549,7 +549,9 @@ def test_marker_can_select_apache_kafka_defaults(project: pytest.Pytester) -> No
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
-def test_exported_address_may_be_that_of_an_existing_cluster(project: pytest.Pytester) -> None:
+def test_address_exported_to_the_environment_can_point_to_an_external_cluster(
+    project: pytest.Pytester,
+) -> None:
     """`--kafka-bootstrap` takes effect although pytest has not parsed all options yet."""
     with minikafka.Cluster(1) as existing:
         servers = existing.bootstrap_servers

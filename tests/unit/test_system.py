@@ -42,7 +42,9 @@ def test_closing_a_process_family_kills_all_descendants(parent_s: str) -> None:
 
 
 @pytest.mark.realtime
-def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_permission_error_from_killing_a_process_group_is_ignored(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """macOS refuses a signal to a group that has only zombies; the others still get theirs."""
 
     def refuse(*_: object) -> None:
@@ -59,7 +61,7 @@ def test_errors_of_an_ending_process_are_ignored(monkeypatch: pytest.MonkeyPatch
 
 @pytest.mark.skipif(not system.HAS_SIGTERM, reason="the console of Windows sends the signals")
 @pytest.mark.realtime
-def test_signal_reaches_the_first_process() -> None:
+def test_signal_to_a_process_family_reaches_its_root_process() -> None:
     """Its exit code names the signal."""
     family = system.ProcessFamily()
     with family.start([sys.executable, "-c", WAITS], os.environ) as first:
@@ -68,7 +70,7 @@ def test_signal_reaches_the_first_process() -> None:
 
 
 @pytest.mark.realtime
-def test_shell_reads_the_words_of_a_command_line() -> None:
+def test_quoted_command_line_is_split_by_the_shell_into_the_original_arguments() -> None:
     """The shell of this system, which also runs the commands of `minikafka check`."""
     echo = [sys.executable, "-c", "import json, sys; print(json.dumps(sys.argv[1:]))"]
     line = system.command_line([*echo, *WORDS])
@@ -85,7 +87,7 @@ def test_paths_of_windows_keep_their_backslashes(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.realtime
-def test_delete_command_deletes_in_the_shell(tmp_path: Path) -> None:
+def test_suggested_delete_command_removes_its_files_when_run_in_a_shell(tmp_path: Path) -> None:
     """The name of a topic can begin with a dash."""
     (tmp_path / "-x-0").mkdir()
     for name in ("a.damaged", "b.damaged", "c.log"):
@@ -130,7 +132,7 @@ def test_file_lock_is_exclusive_until_closed(tmp_path: Path) -> None:
         system.close_locked(lock)
 
 
-def test_last_holder_removes_a_folder(tmp_path: Path) -> None:
+def test_shared_folder_is_deleted_when_its_last_user_releases_it(tmp_path: Path) -> None:
     """A folder that is gone cannot be held."""
     folder = tmp_path / "shared"
     folder.mkdir()
@@ -183,7 +185,7 @@ def test_detached_process_is_tracked_only_by_the_family_that_started_it() -> Non
     ],
 )
 @pytest.mark.realtime
-def test_value_stays_one_word_inside_any_quotes(form: str) -> None:
+def test_substituted_value_stays_one_shell_argument_inside_any_quotes(form: str) -> None:
     """The shell expands nothing in it."""
     value, (before, after) = "my 'files' $HOME \"*\" `id`", form.split("X")
     word = before + system.quote_for_shell(value, f"printf '%s\\n' {before}") + after
@@ -194,7 +196,7 @@ def test_value_stays_one_word_inside_any_quotes(form: str) -> None:
 @pytest.mark.skipif(system.IS_WINDOWS, reason="the quotes are those of a POSIX shell")
 @pytest.mark.realtime
 @pytest.mark.parametrize("form", ["'printf %s: X'", "'printf %s: \"X\"'", "\"printf %s: 'X'\""])
-def test_value_stays_one_word_in_a_second_shell(form: str) -> None:
+def test_substituted_value_stays_one_argument_in_a_nested_shell(form: str) -> None:
     """The user's quotes enclose a script here, and not a word."""
     before, after = f"sh -c {form}".split("X")
     line = before + system.quote_for_shell("my 'files' $HOME", before) + after

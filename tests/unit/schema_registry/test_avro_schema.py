@@ -132,7 +132,7 @@ def test_recursive_types_are_compared_once():
     assert len(new.find_read_incompatibilities(old, ("new", "old"))) == 1
 
 
-def test_referenced_type_is_named_and_not_repeated():
+def test_referenced_avro_type_is_written_by_name_instead_of_inlined():
     """The definition stays in the other schema."""
     address = '{"type":"record","name":"shop.Address","fields":[]}'
     text = record(field("home", "shop.Address"))

@@ -60,7 +60,7 @@ def test_equal_schemas_share_an_id_and_a_version(registry):
     assert registry.register("a", WIDER) == (2, 2)
 
 
-def test_each_context_has_its_own_ids(registry):
+def test_each_schema_context_has_its_own_schema_ids(registry):
     """Subjects of other contexts are listed on request only."""
     assert registry.register("a") == (1, 1)
     assert registry.register(":.staging:a", '"int"') == (1, 1)
@@ -126,7 +126,7 @@ def test_referenced_schema_must_exist_and_cannot_be_deleted(registry):
     refused(42201, registry, "register", "other", missing)
 
 
-def test_schema_with_all_definitions_is_equal_to_one_with_references(registry):
+def test_schema_with_inlined_definitions_equals_one_that_uses_references(registry):
     """Serializers send a schema whole."""
     address = '{"type":"record","name":"Address","fields":[]}'
     customer = '{"type":"record","name":"Customer","fields":[{"name":"home","type":%s}]}'

@@ -138,7 +138,7 @@ DRAFT_4 = {"$schema": "http://json-schema.org/draft-04/schema#"}
         (thing({"$ref": TEXT, "enum": {"$ref": "#"}}), True),
     ],
 )
-def test_draft_decides_which_keywords_are_valid(schema, is_valid):
+def test_json_schema_draft_decides_which_keywords_are_valid(schema, is_valid):
     """A stored schema is read in any case, and can be compared."""
     text = json.dumps(schema)
     if is_valid:
@@ -151,7 +151,7 @@ def test_draft_decides_which_keywords_are_valid(schema, is_valid):
 
 
 @pytest.mark.parametrize(("draft", "is_compatible"), [({}, True), (MODERN, False)])
-def test_keywords_beside_a_reference_count_in_modern_drafts(draft, is_compatible):
+def test_keywords_next_to_a_ref_apply_in_modern_json_schema_drafts(draft, is_compatible):
     """Draft 7 ignores them."""
     old = {**draft, "$defs": {"word": TEXT}, "$ref": "#/$defs/word"}
     assert (kinds(old, {**old, "maxLength": 4}) == []) == is_compatible

@@ -103,7 +103,7 @@ def test_backward_incompatible_changes_are_reported_by_kind(old, new, changes):
     assert kinds(old, old) == []
 
 
-def test_imported_message_is_compared_too():
+def test_compatibility_check_covers_imported_protobuf_messages():
     """A change in the imported file breaks the field."""
     text = f'{HEAD}import "item.proto"; message Order {{ Item item = 1; }}'
     files = tuple(

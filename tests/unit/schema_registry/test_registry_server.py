@@ -90,7 +90,7 @@ async def test_response_has_an_accepted_content_type():
             assert (await ask(cluster.schema_registry_url, {"Accept": accept}))[:2] == expected
 
 
-async def test_topic_that_lost_its_first_records_is_read_from_its_start():
+async def test_registry_reads_a_trimmed_schemas_topic_from_its_log_start_offset():
     """Records of other programs are skipped."""
     async with AsyncCluster(1, schema_registry=True) as cluster:
         await cluster.create_topic("_schemas")

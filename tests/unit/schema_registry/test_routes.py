@@ -142,7 +142,7 @@ def test_import_mode_preserves_other_subjects_and_referenced_versions(api):
     assert api("POST /subjects/zip/versions", {**LONG, "id": 9, "version": 1}) == 42206
 
 
-def test_reference_to_the_latest_version_gets_its_number(api):
+def test_reference_to_the_latest_version_is_resolved_to_a_version_number(api):
     """Version -1 is resolved at registration, so later versions do not change the reference."""
     api("POST /subjects/zip/versions", ZIP)
     assert (

@@ -76,7 +76,7 @@ async def test_registry_state_follows_the_topic_after_a_snapshot_restore(saved: 
         assert topic.state.scopes_with_setting("MODE") == list(saved)
 
 
-async def test_state_stays_if_retention_deletes_all_records() -> None:
+async def test_registry_keeps_its_schemas_if_retention_deletes_all_records() -> None:
     """Only a restarted registry lacks them."""
     async with AsyncCluster(1) as cluster:
         await cluster.create_topic("_schemas")

@@ -27,7 +27,7 @@ async def send(container, **settings):
     return [record.value for record in container.cluster.records("orders")]
 
 
-async def test_variables_ports_and_faults_apply():
+async def test_kafka_container_honors_env_variables_port_bindings_and_injected_faults():
     with socket.create_server(("127.0.0.1", 0)) as unused:
         port = unused.getsockname()[1]
     container = KafkaContainer().with_kraft().with_env("KAFKA_NUM_PARTITIONS", 4)
@@ -43,7 +43,7 @@ async def test_variables_ports_and_faults_apply():
         container.cluster.records("orders")
 
 
-async def test_redpanda_has_a_registry():
+async def test_redpanda_container_provides_a_schema_registry():
     with RedpandaContainer() as container:
         assert await send(container) == [b"tea"]
         with urlopen(f"{container.get_schema_registry_address()}/subjects") as response:  # noqa: ASYNC210
@@ -63,7 +63,7 @@ async def test_mounted_jaas_file_defines_the_users(tmp_path):
         assert await send(container, security_protocol="SASL_PLAINTEXT", **login) == [b"tea"]
 
 
-def test_calls_that_need_docker_say_so(tmp_path):
+def test_container_calls_that_need_docker_raise_a_clear_error(tmp_path):
     with KafkaContainer().with_exposed_ports(2181) as container:
         for call in (
             lambda: container.exec("ls"),
@@ -134,7 +134,7 @@ def test_other_containers_use_docker():
         pytest.param("-okafka_testcontainers=true", marks=pytest.mark.long),
     ],
 )
-def test_option_serves_an_unchanged_suite(pytester, option):
+def test_pytest_option_runs_an_unmodified_testcontainers_suite_on_minikafka(pytester, option):
     pytester.makeconftest(CONFTEST)
     pytester.makepyfile(TESTS)
     plugins = ("--disable-plugin-autoload", "-p", "minikafka.pytest_plugin")

@@ -21,7 +21,7 @@ def test_address_text_puts_ipv6_hosts_in_brackets(host: str, text: str) -> None:
 
 
 @pytest.mark.parametrize("host", ["", "0.0.0.0", "::"])
-def test_all_interfaces_are_reachable_as_localhost(host: str) -> None:
+def test_wildcard_bind_address_is_reported_as_localhost(host: str) -> None:
     """A client cannot connect to the address that stands for all interfaces."""
     assert reachable_host(host) == "localhost"
     assert reachable_host("::1") == "::1"

@@ -66,7 +66,7 @@ def test_mapped_deferred_completes_with_its_source() -> None:
     assert map_deferred(settled_with(3), str).result() == "3"
 
 
-def test_mapped_converts_only_kafka_errors_and_propagates_the_rest() -> None:
+def test_mapped_deferred_converts_only_kafka_errors() -> None:
     refusal = KafkaError(ErrorCode.NOT_COORDINATOR)
     first: Deferred[int] = Deferred()
     first.fail(refusal)

@@ -23,7 +23,7 @@ from tests.house.tree import ROOT
         ("shop/.venv/pyvenv.cfg", True, " -m pip install aiokafka"),
     ],
 )
-def test_advice_uses_the_installer_of_the_environment(
+def test_install_hint_names_the_package_installer_of_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, file: str, has_pip: bool, advice: str
 ) -> None:
     marker = tmp_path / file

@@ -30,7 +30,7 @@ def test_unknown_placeholder_is_refused() -> None:
         check_placeholders("--to={broker}", "here", foreign=True)
 
 
-def test_escaped_placeholder_is_not_used() -> None:
+def test_escaped_placeholder_does_not_count_as_used() -> None:
     """Doubled braces and variables of the shell must not start a registry or a receiver."""
     assert is_used("http", [None, "--to={http}/orders"])
     assert not is_used("http", ["{{http}}", "${http}", "{https}"])

@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.core.base.steps import Steps, run_all_steps
 
 
-def test_at_once_runs_all_steps_and_returns_the_result() -> None:
+def test_run_all_steps_finishes_the_generator_and_returns_its_result() -> None:
     seen: list[int] = []
 
     def counted() -> Steps[int]:

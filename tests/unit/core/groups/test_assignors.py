@@ -64,7 +64,7 @@ def test_uniform_balances_across_all_topics() -> None:
     assert found == {"a": {T: (0, 1, 2)}, "b": {U: (0, 1, 2)}}
 
 
-def test_uniform_moves_only_the_new_members_quota() -> None:
+def test_uniform_assignor_moves_only_the_partitions_that_a_new_member_needs() -> None:
     found = assign_uniformly(spec({T: 4}, {"a": (T,), "b": (T,)}, had={"a": {T: (0, 1, 2, 3)}}))
     assert found == {"a": {T: (0, 1)}, "b": {T: (2, 3)}}
 

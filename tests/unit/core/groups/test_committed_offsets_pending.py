@@ -139,7 +139,7 @@ def test_stale_epoch_error_depends_on_the_txn_offset_commit_version(
     assert desk.commit(5, generation=2, member_id="a", producer_id=7) is ErrorCode.NONE
 
 
-def test_a_partition_is_unstable_until_the_marker() -> None:
+def test_offset_stays_unstable_until_its_transaction_marker_is_written() -> None:
     """A pending offset makes its partition unstable, even if a later commit supersedes it."""
     table = OffsetTable()
     table.replay(pending(7, 5))

@@ -130,7 +130,7 @@ def test_oversized_or_deeply_nested_regex_is_rejected(regex: str) -> None:
 
 
 @pytest.mark.long
-def test_long_list_of_topics_is_accepted() -> None:
+def test_regex_listing_many_topic_names_is_accepted() -> None:
     """The limits are above the expressions that list each topic."""
     program = compile_regex("|".join(f"orders-region-{number}" for number in range(3_000)))
     assert [program.matches(f"orders-region-{each}") for each in (0, 2_999, 3_000)] == [
@@ -157,7 +157,7 @@ def test_oversized_regex_error_names_the_limit(regex: str, reason: str) -> None:
 
 
 @given(st.lists(st.text(alphabet="ab-\n", max_size=4), max_size=8))
-def test_earlier_texts_do_not_change_a_match(texts: list[str]) -> None:
+def test_reused_matcher_gives_the_same_results_as_a_fresh_one(texts: list[str]) -> None:
     """The matcher caches transitions, which can depend on the previous character."""
     regex = r"(?sm).*\ba.?$.*"
     used = compile_regex(regex)

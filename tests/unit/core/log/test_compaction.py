@@ -277,7 +277,7 @@ def test_compaction_is_due_by_dirty_ratio_or_max_compaction_lag() -> None:
     assert backlog(log, 11_001).is_due(0.5)
 
 
-def test_new_key_removes_its_older_record_from_a_clean_segment() -> None:
+def test_compaction_removes_a_superseded_record_from_an_already_cleaned_segment() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("b", "1"))
@@ -323,7 +323,7 @@ def test_epoch_keeps_its_start_if_compaction_passes_the_recovery_point() -> None
     assert opened().epochs.entries == [(1, 0), (2, 1)]
 
 
-def test_copied_epoch_keeps_its_start_if_the_follower_compacts_it() -> None:
+def test_leader_epoch_keeps_its_start_offset_after_follower_compaction_and_restart() -> None:
     """The follower has stored the end of the gaps before it copied this epoch."""
     leader, storage = compacted_log(), MemoryStorage()
     for key, epoch in (("a", 1), ("a", 1), ("b", 2), ("b", 2), ("c", 2)):

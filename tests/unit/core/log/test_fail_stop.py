@@ -51,7 +51,7 @@ def test_operations_pass_through_until_the_first_failure() -> None:
 
 
 @pytest.mark.parametrize("name", CALLS)
-def test_first_failure_is_reported_and_everything_after_it_refused(name: str) -> None:
+def test_storage_rejects_all_operations_after_reporting_its_first_failure(name: str) -> None:
     """No data may be written after data that was possibly lost (KAFKA-10778)."""
     failures: list[OSError] = []
     storage = FailStopStorage(Failing(), failures.append)

@@ -151,7 +151,7 @@ def test_follower_refuses_gaps_and_overlaps(base_offset: int) -> None:
         log.append_as_follower([follower_batch(base_offset, 1)])
 
 
-def test_empty_follower_may_begin_inside_a_batch() -> None:
+def test_empty_follower_accepts_a_batch_that_starts_before_its_log_start_offset() -> None:
     """The leader's log may start inside a batch, which it sends as a whole."""
     log = open_log()
     log.truncate_fully(5)

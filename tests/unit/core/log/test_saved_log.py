@@ -54,7 +54,7 @@ def test_producer_may_skip_sequences_once_after_a_restore() -> None:
         append(again, 5)
 
 
-def test_saved_state_is_used_once_and_only_for_the_same_topic_id() -> None:
+def test_saved_producer_state_is_used_once_and_only_for_the_same_topic_id() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 0)

@@ -50,7 +50,7 @@ def kept(storage, log_name="t-0"):
 @pytest.mark.parametrize("memory_bytes", [None, 200])
 @pytest.mark.parametrize("method", ["truncate_to", "truncate_fully"])
 @pytest.mark.parametrize("offset", [0, 3, 4, 9, 10])
-def test_truncated_records_are_saved_in_the_set_aside_directory(
+def test_truncated_records_are_saved_in_a_backup_directory(
     storage, caplog, method, offset, memory_bytes
 ):
     log = filled_log(storage, memory=memory_bytes and LogMemory(memory_bytes, 100, 200))
@@ -60,7 +60,7 @@ def test_truncated_records_are_saved_in_the_set_aside_directory(
     assert all(f"committed offsets {offset} to 9 of t-0" in line for line in caplog.messages)
 
 
-def test_deleted_records_and_topics_are_not_set_aside(storage):
+def test_deleted_records_and_topics_are_not_backed_up(storage):
     log = filled_log(storage)
     log.advance_log_start(6)
     log.truncate_fully(20)
@@ -68,13 +68,13 @@ def test_deleted_records_and_topics_are_not_set_aside(storage):
     assert storage.list("") == []
 
 
-def test_in_memory_log_does_not_set_truncated_records_aside(caplog):
+def test_in_memory_log_keeps_no_backup_of_truncated_records(caplog):
     filled_log(storage := MemoryStorage()).truncate_to(5)
     assert not storage.list("set-aside")
     assert "recover" not in caplog.text
 
 
-def test_misplaced_partition_directory_is_set_aside_under_its_real_name(storage):
+def test_misplaced_partition_directory_is_backed_up_under_its_real_name(storage):
     """The topic id is the same, so only the label's third line shows the mistake."""
     filled_log(storage, "t-1")
     for name in storage.list("t-1/"):
@@ -96,7 +96,7 @@ def test_damaged_partition_metadata_is_not_mistaken_for_another_partition(storag
     assert kept(storage, "t-1") == kept(storage) == []
 
 
-def test_set_aside_files_expire_by_age_and_total_size(storage, monkeypatch):
+def test_backup_files_expire_by_age_and_total_size(storage, monkeypatch):
     """A user's file in the directory stays."""
     storage.append("set-aside/t-0/notes.txt", b"a user's file")
     for at_ms in (1, 2, 3):

@@ -68,7 +68,7 @@ def test_killed_broker_has_no_previous_epoch() -> None:
     assert StoredLogs(_stopped(clean=False)).previous_broker_epoch == -1
 
 
-def test_damaged_byte_is_reported_and_leaves_the_shutdown_clean(
+def test_damaged_byte_is_reported_without_marking_the_shutdown_unclean(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """The message has the file, the position and the offset."""
@@ -81,7 +81,7 @@ def test_damaged_byte_is_reported_and_leaves_the_shutdown_clean(
 
 
 @pytest.mark.parametrize("segment", [0, -1])
-def test_missing_segment_leaves_the_shutdown_clean(
+def test_missing_segment_does_not_mark_the_shutdown_unclean(
     segment: int, caplog: pytest.LogCaptureFixture
 ) -> None:
     """A missing segment is logged, even the last one, and the shutdown counts as clean."""
@@ -91,7 +91,9 @@ def test_missing_segment_leaves_the_shutdown_clean(
     assert "orders-0" in caplog.text
 
 
-def test_missing_directory_leaves_the_shutdown_clean(caplog: pytest.LogCaptureFixture) -> None:
+def test_missing_directory_does_not_mark_the_shutdown_unclean(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     storage = _stopped()
     for name in storage.list("orders-0/"):
         storage.delete(name)
@@ -99,7 +101,7 @@ def test_missing_directory_leaves_the_shutdown_clean(caplog: pytest.LogCaptureFi
     assert "offsets 4 to 5 are unreadable" in caplog.text
 
 
-def test_bytes_after_the_last_batch_leave_the_shutdown_clean() -> None:
+def test_bytes_after_the_last_batch_do_not_mark_the_shutdown_unclean() -> None:
     """The log has all its records."""
     storage = _stopped()
     storage.append(_segments(storage)[-1], b"\n")
@@ -124,7 +126,7 @@ def test_damaged_log_without_a_known_end_makes_the_shutdown_unclean() -> None:
     assert StoredLogs(storage).previous_broker_epoch == -1
 
 
-def test_end_of_a_log_survives_a_process_that_never_opens_it() -> None:
+def test_recorded_log_end_offset_survives_a_broker_run_that_never_opens_the_log() -> None:
     """The next start still finds that the last file is missing."""
     storage = _stopped()
     write_clean_shutdown(storage, 8, StoredLogs(storage).unopened)

@@ -43,7 +43,7 @@ def test_search_crosses_segments() -> None:
     assert offset_for_timestamp(log, 31, 6) == (40, 4, 2)
 
 
-def test_deleted_records_are_not_found() -> None:
+def test_timestamp_search_skips_deleted_records() -> None:
     """The search begins at the log start offset, inside a batch if need be."""
     log = _log()
     log.advance_high_watermark(6)
@@ -51,7 +51,7 @@ def test_deleted_records_are_not_found() -> None:
     assert offset_for_timestamp(log, 0, 6) == (20, 2, 0)
 
 
-def test_record_at_the_end_offset_is_not_found() -> None:
+def test_timestamp_search_excludes_the_record_at_the_end_offset() -> None:
     """A search by timestamp ignores records that a consumer may not read yet."""
     assert offset_for_timestamp(_log(), 31, 4) is None
     assert offset_for_timestamp(_log(), 31, 5) == (40, 4, 2)

@@ -94,7 +94,7 @@ def test_ip_quota_accepts_addresses_host_names_and_the_default() -> None:
     assert found(cluster, QuotaFilter("ip", MATCH_DEFAULT, None)) == [QuotaEntity(ip="")]
 
 
-def test_filters_select_by_name_default_and_type() -> None:
+def test_quota_filters_match_by_entity_name_default_or_type() -> None:
     """A strict filter leaves out entities that have a further type."""
     cluster = Cluster()
     both: NamedEntity = (("user", "a"), ("client-id", None))

@@ -63,7 +63,7 @@ def test_duplicate_registration_of_a_live_broker_id_is_rejected() -> None:
     assert raised.value.code is ErrorCode.DUPLICATE_BROKER_REGISTRATION
 
 
-def test_killed_broker_with_the_same_locked_directory_registers_at_once() -> None:
+def test_killed_broker_reregisters_at_once_from_the_same_data_directory() -> None:
     """Only one process can lock a directory, so the former one is dead."""
     cluster = Cluster(2)
     former = RegisterBroker(3, incarnation(3), "localhost", 1, log_directory=incarnation(9))
@@ -201,7 +201,7 @@ def test_next_controller_gives_every_broker_a_fresh_session() -> None:
     assert controller.tick(50_000 + _SESSION_MS).result is None
 
 
-def test_next_controller_with_the_same_seed_draws_other_topic_ids() -> None:
+def test_next_controller_with_the_same_seed_generates_different_topic_ids() -> None:
     """A topic id is never used twice, though the topic is long gone."""
     cluster = Cluster(1)
     command = CreateTopics((NewTopic("t"),))

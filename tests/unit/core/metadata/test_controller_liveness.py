@@ -18,7 +18,7 @@ def test_session_lasts_up_to_and_including_its_timeout() -> None:
     assert (liveness.is_valid(1, 9_101), liveness.expired(9_101)) == (False, [1])
 
 
-def test_deadline_is_the_first_periodic_check_after_a_session_expires() -> None:
+def test_fencing_deadline_is_the_first_periodic_check_after_a_session_expires() -> None:
     """As in Kafka, the checks are an eighth of the session timeout apart."""
     liveness = Liveness(_TIMEOUT_MS)
     assert liveness.next_deadline_ms() is None

@@ -69,7 +69,7 @@ def test_token_is_not_renewed_beyond_its_lifetime() -> None:
     assert decision.result == 1000
 
 
-def test_negative_period_deletes_the_token() -> None:
+def test_negative_expiry_period_deletes_the_token() -> None:
     """A negative period deletes a token even if it has already expired."""
     image = image_with_token()
     decision = expire_token(image, proof(image), OWNER, -1, 5000)

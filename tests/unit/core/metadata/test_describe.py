@@ -34,7 +34,7 @@ def test_describe_broker_lists_as_many_configs_as_kafka() -> None:
     assert len(describe_broker(_image({}))) == 350
 
 
-def test_sources_come_in_order_of_precedence() -> None:
+def test_config_sources_come_in_order_of_precedence() -> None:
     """Topic, then this broker, then all brokers, then the file, then the default."""
     image = _image(
         {"log.retention.ms": "1"},

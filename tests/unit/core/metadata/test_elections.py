@@ -151,7 +151,7 @@ def test_periodic_elections_skip_partitions_without_an_eligible_new_leader() -> 
     assert unclean_elections(dead().image) == []
 
 
-def test_timer_holds_elections_once_in_each_period() -> None:
+def test_election_timer_runs_leader_elections_once_per_interval() -> None:
     image = moved().image
     timer = ElectionTimer(100, preferred_elections)
     held = [len(timer.run_if_due(image, now_ms)) for now_ms in (0, 99, 100, 150, 200)]

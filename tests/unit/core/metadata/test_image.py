@@ -56,7 +56,7 @@ def _busy_cluster(seed: int, steps: int) -> Cluster:
 
 
 @given(st.integers(0, 10_000), st.integers(0, 40), st.data())
-def test_applying_at_once_equals_applying_one_by_one(
+def test_applying_records_in_a_batch_or_one_by_one_gives_the_same_image(
     seed: int, steps: int, data: st.DataObject
 ) -> None:
     """However the log is cut into batches, the image after it is the same."""
@@ -193,7 +193,7 @@ def test_unknown_dynamic_broker_config_has_no_effect() -> None:
     assert image.broker_config() == _EMPTY.broker_config()
 
 
-def test_image_keeps_its_epoch_if_a_batch_gives_none() -> None:
+def test_image_keeps_its_epoch_if_applied_records_carry_no_epoch() -> None:
     image, _ = _EMPTY.apply([], 3, epoch=5)
     later, _ = image.apply([], 4)
     assert (later.offset, later.epoch) == (4, 5)

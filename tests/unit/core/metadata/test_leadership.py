@@ -275,7 +275,7 @@ def test_without_elr_the_last_replica_stays_in_the_isr() -> None:
     assert (back.leader, back.isr) == (3, (3,))
 
 
-def test_elr_is_used_once_more_after_it_was_switched_off() -> None:
+def test_leaderless_partition_elects_from_its_elr_even_after_elr_is_disabled() -> None:
     """Otherwise a partition whose ISR is empty would never have a leader again."""
     record = _change(_partition(NO_LEADER, (), (2, 3), (2,)), (), (3,), min_isr=None)
     assert (record.leader, record.isr) == (3, (3,))

@@ -48,7 +48,7 @@ def test_illegal_names_are_refused_with_the_reason(name: str, reason: str) -> No
     assert raised.value.message == f"Topic name is invalid: {reason}"
 
 
-def test_dot_and_underscore_collide() -> None:
+def test_topic_names_differing_only_in_dot_and_underscore_collide() -> None:
     """Names that differ in '.' against '_' only have the same key; others have none."""
     assert collision_key("a.b_c") == collision_key("a_b.c") == "a_b_c"
     assert collision_key("abc") is None

@@ -35,7 +35,7 @@ def test_leadership_is_reached_only_via_prospective_and_candidate() -> None:
     assert _ways_to(Role.CANDIDATE) == [(Role.PROSPECTIVE, Cause.MAJORITY_GRANTED)]
 
 
-def test_later_epoch_unattaches_every_role() -> None:
+def test_every_role_becomes_unattached_on_seeing_a_later_epoch() -> None:
     for row in TRANSITIONS.values():
         assert row[Cause.LATER_EPOCH_SEEN] is Role.UNATTACHED
 

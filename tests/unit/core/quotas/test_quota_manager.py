@@ -42,7 +42,7 @@ def test_rates_are_reported_only_for_clients_with_a_quota() -> None:
     assert list(manager.rates(0)) == [ClientRate("produce_byte_rate", "ann", "", 500.0)]
 
 
-def test_request_time_throttles_for_one_sample_at_most() -> None:
+def test_request_quota_throttle_time_is_capped_at_one_sample_window() -> None:
     """As in Kafka: a slow request is no reason to stop a client for long."""
     assert make(request_percentage=1.0).busy.record("ann", "a", 500, 0) == 1_000
 

@@ -45,7 +45,9 @@ def test_rate_becomes_idle_after_a_full_window(now_ms: int, want: bool) -> None:
         st.tuples(st.integers(0, 3_000), st.integers(1, 1_000)), min_size=2, max_size=100
     )
 )
-def test_client_that_waits_stays_within_its_quota(arrivals: list[tuple[int, int]]) -> None:
+def test_client_that_honors_throttle_times_stays_within_its_quota(
+    arrivals: list[tuple[int, int]],
+) -> None:
     """In any time and over any arrivals, a client uses its quota of that time and ten seconds more.
 
     Requests are at most one second of the quota. Kafka lets larger ones through too early.

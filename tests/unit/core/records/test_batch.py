@@ -65,7 +65,7 @@ def test_only_magic_2_is_read(magic: int, code: ErrorCode) -> None:
     assert _code_of_split(bytes(data)) is code
 
 
-def test_stamp_patches_offsets_and_epoch_and_leaves_the_crc_valid() -> None:
+def test_assigning_offsets_and_leader_epoch_keeps_the_batch_crc_valid() -> None:
     """Base offset and leader epoch lie outside the CRC."""
     batch = batch_of(5, 6, 7)
     crc = batch.crc
@@ -119,7 +119,7 @@ def test_damaged_batches_raise_nothing_but_kafka_errors(data: st.DataObject) -> 
 
 
 @pytest.mark.parametrize("size", [100, SMALL_BYTES_MAX])
-def test_seal_copies_only_a_small_batch(size: int) -> None:
+def test_only_a_small_batch_is_copied_out_of_its_request_buffer(size: int) -> None:
     """A large batch keeps the memory of its request."""
     batch = build_batch([DecodedRecord(0, 0, None, bytes(size))])
     before = batch.view

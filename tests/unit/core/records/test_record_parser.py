@@ -40,7 +40,7 @@ def test_records_round_trip_with_every_codec(
 
 @pytest.mark.long
 @given(records=_records, codec=st.sampled_from(Codec), append_ms=st.none() | st.just(7))
-def test_key_scan_agrees_with_decoding(
+def test_key_only_scan_finds_the_same_keys_and_offsets_as_full_decoding(
     records: list[DecodedRecord], codec: Codec, append_ms: int | None
 ) -> None:
     """It finds the same keys, offsets and tombstones, and the position of each record."""

@@ -73,7 +73,7 @@ def test_missing_or_truncated_batch_gets_invalid_record(records: bytes | None) -
     assert _refusal(records).code is ErrorCode.INVALID_RECORD
 
 
-def test_two_batches_are_an_invalid_record() -> None:
+def test_two_batches_for_one_partition_are_rejected_with_invalid_record() -> None:
     """Since Produce 3 a partition's records are one batch."""
     two = bytes(batch_of(1).view) * 2
     assert _refusal(two).code is ErrorCode.INVALID_RECORD
@@ -86,14 +86,14 @@ def test_partial_second_batch_is_dropped() -> None:
 
 
 @pytest.mark.parametrize("magic", [0, 1])
-def test_old_formats_are_invalid_records(magic: int) -> None:
+def test_old_message_formats_are_rejected_with_invalid_record(magic: int) -> None:
     """Message formats v0 and v1 are gone (KIP-724)."""
     sent = bytearray(batch_of(1).view)
     sent[16] = magic
     assert _refusal(bytes(sent)).code is ErrorCode.INVALID_RECORD
 
 
-def test_zstd_needs_produce_7() -> None:
+def test_zstd_requires_produce_version_7() -> None:
     """Clients of earlier versions cannot decompress zstd (KIP-110)."""
     sent = batch_of(1, codec=Codec.ZSTD).view
     assert _refusal(sent, api_version=6).code is ErrorCode.UNSUPPORTED_COMPRESSION_TYPE

@@ -31,7 +31,7 @@ def test_follower_appends_records_and_adopts_the_high_watermark() -> None:
 
 
 @pytest.mark.parametrize(("watermark", "first_file"), [(1, 2), (2, 0)])
-def test_uncommitted_records_below_the_start_of_a_later_leader_are_removed(
+def test_follower_drops_uncommitted_records_below_a_new_leaders_log_start(
     watermark: int, first_file: int
 ) -> None:
     """The leader may have had other records there. Committed ones stay in their file."""

@@ -276,7 +276,7 @@ def test_in_sync_follower_gets_a_full_lag_time_for_its_first_fetch() -> None:
     assert wish.isr == (1,)
 
 
-def test_follower_joins_only_at_the_watermark_and_the_start_of_this_epoch() -> None:
+def test_follower_joins_the_isr_only_after_reaching_high_watermark_and_epoch_start() -> None:
     """Below either of them it may lack what is, or will be, committed (KAFKA-7128)."""
     leader = leader_of(isr=(1, 2), written=4)
     fetched(leader, 2, 2)
@@ -287,7 +287,7 @@ def test_follower_joins_only_at_the_watermark_and_the_start_of_this_epoch() -> N
     assert leader.isr_change(0) == IsrRequest((1, 2, 3), (-1, 102, 103), EPOCH, 7)
 
 
-def test_follower_below_the_watermark_does_not_join() -> None:
+def test_follower_below_the_watermark_does_not_join_the_isr() -> None:
     """It lacks records that consumers have read."""
     leader = leader_of(isr=(1, 2))
     write(leader, 4)
@@ -296,7 +296,7 @@ def test_follower_below_the_watermark_does_not_join() -> None:
     assert leader.isr_change(0) is None
 
 
-def test_follower_that_never_fetched_does_not_join() -> None:
+def test_follower_that_never_fetched_does_not_join_the_isr() -> None:
     """A follower must fetch before it joins the ISR, even if the log is empty."""
     assert leader_of(isr=(1, 2)).isr_change(0) is None
 

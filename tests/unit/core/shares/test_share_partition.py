@@ -308,7 +308,7 @@ def test_high_delivery_count_reduces_the_records_per_fetch(
     assert acquire(share, "a", (0, 7), (8, 9)) == ([*got, (8, 9, 1)] if count < 5 else got)
 
 
-def test_a_record_at_its_last_attempt_is_not_delivered_with_others() -> None:
+def test_record_on_its_last_delivery_attempt_is_delivered_alone() -> None:
     """Records before it are delivered first, and it alone after them."""
     share = SharePartition(0, [StateBatch(0, 1, 0, 1), StateBatch(2, 2, 0, 2)], LIMITS)
     assert acquire(share, "a", (0, 4)) == [(0, 1, 2)]

@@ -30,7 +30,7 @@ def _by_offset(batches: list[StateBatch], start: int) -> dict[int, tuple[int, in
 
 
 @given(_batches, _batches, st.integers(-1, 10))
-def test_combine_keeps_the_state_with_the_highest_delivery_count(
+def test_merging_batches_keeps_the_state_with_the_highest_delivery_count(
     so_far: list[StateBatch], later: list[StateBatch], start: int
 ) -> None:
     found = combine(so_far, later, start)
@@ -53,6 +53,6 @@ def test_combined_batches_are_disjoint_and_fully_merged(
         assert left.last + 1 < right.first or left[2:] != right[2:]
 
 
-def test_combine_drops_offsets_below_the_start_offset() -> None:
+def test_merging_batches_drops_offsets_below_the_start_offset() -> None:
     batches = [StateBatch(0, 3, 2, 1), StateBatch(4, 9, 0, 1)]
     assert combine(batches, (), 6) == (StateBatch(6, 9, 0, 1),)

@@ -242,7 +242,7 @@ def test_huge_length_prefix_does_not_allocate_memory(api_key: int) -> None:
 
 
 @pytest.mark.parametrize("version", [3, 8, 9])
-def test_no_frame_ends_with_an_empty_buffer(version: int) -> None:
+def test_encoded_request_never_ends_with_an_empty_write_buffer(version: int) -> None:
     """Some releases of CPython 3.12 and 3.13 write such a buffer without end."""
     for records in (b"", memoryview(b"abc")):
         request = ProduceRequest(

@@ -52,7 +52,7 @@ def test_advertised_api_versions_match_each_kafka_release(name: str) -> None:
 
 
 @EVERY_RELEASE
-def test_clients_cannot_use_the_apis_of_brokers(name: str) -> None:
+def test_clients_cannot_use_inter_broker_apis(name: str) -> None:
     """Kafka 2.8 lists some of them."""
     internal = {int(key) for key in SERVED.values() if key.internal}
     assert internal.isdisjoint(get_release(name).served)

@@ -16,7 +16,7 @@ def test_request_types_are_up_to_date() -> None:
     assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
 
 
-def test_handlers_pass_only_version_dependent_fields_to_optional() -> None:
+def test_handlers_read_only_version_dependent_request_fields_as_optional() -> None:
     """mypy cannot check these names, and a misspelled one would always yield the default."""
     version_dependent = set(re.findall(r"(\w+): .*# versions", STUB.read_text("utf-8")))
     names = {

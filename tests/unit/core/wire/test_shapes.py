@@ -153,7 +153,7 @@ def test_plain_values_are_converted_to_schema_types() -> None:
     assert topic.partitions[0].replica_nodes == (1, 2)
 
 
-def test_zero_id_and_no_time_become_null() -> None:
+def test_zero_uuid_and_missing_timestamp_become_null() -> None:
     """The schema has None where the wire has zeros, and -1 for a time."""
     topics = [METADATA["topics"][0] | {"topic_id": ZERO_ID}]
     entity = build_response(ApiKey.METADATA, 12, METADATA | {"topics": topics})

@@ -39,7 +39,7 @@ def test_document_of_apis_is_up_to_date() -> None:
     assert (ROOT / "docs" / "apis.md").read_text("utf-8") == apis_document()
 
 
-def test_stale_document_is_found_and_rewritten(
+def test_outdated_api_document_is_detected_and_regenerated(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The check fails with one line until the document is made again."""

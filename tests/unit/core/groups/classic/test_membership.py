@@ -214,7 +214,7 @@ def test_member_ids_stay_unique_across_failover() -> None:
     assert first.member_id != second.member_id
 
 
-def test_new_member_may_wait_longer_than_its_session() -> None:
+def test_new_member_may_wait_in_join_group_beyond_its_session_timeout() -> None:
     """It cannot send heartbeats yet; five minutes are the limit."""
     desk = Desk()
     [member] = desk.stable(None)

@@ -47,7 +47,7 @@ def test_heartbeat_that_changes_nothing_writes_nothing() -> None:
     assert member.beat().assignment is None
 
 
-def test_full_request_is_answered_with_the_assignment() -> None:
+def test_full_heartbeat_is_answered_with_the_assignment() -> None:
     """A member that sends all fields, for example after an error, gets its assignment."""
     desk = ConsumerDesk()
     member = desk.join_new("a")

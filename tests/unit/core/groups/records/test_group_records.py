@@ -127,7 +127,9 @@ def test_malformed_record_raises_broker_bug(key: bytes | None, value: bytes | No
 
 
 @given(st.binary(max_size=80), st.binary(max_size=80) | st.none())
-def test_arbitrary_bytes_are_read_or_refused(key: bytes, value: bytes | None) -> None:
+def test_arbitrary_bytes_decode_as_a_group_record_or_are_rejected_cleanly(
+    key: bytes, value: bytes | None
+) -> None:
     try:
         decode_record(key, value)
     except BrokerBug:

@@ -59,7 +59,7 @@ def test_a_second_member_gets_tasks_after_the_first_revoked_them() -> None:
     assert desk.state() == "Stable"
 
 
-def test_tasks_wait_for_internal_topics() -> None:
+def test_tasks_are_not_assigned_until_internal_topics_exist() -> None:
     """The response has the topics to create, with as many partitions as there are tasks."""
     desk = StreamsDesk(ready=False)
     desk.topics(t=3)
@@ -110,7 +110,7 @@ def test_new_assignment_waits_for_the_assignment_interval() -> None:
     assert len(second.owned.active) == 2
 
 
-def test_standby_tasks_are_in_another_process() -> None:
+def test_standby_task_is_assigned_to_a_different_process_than_its_active_task() -> None:
     """Only the tasks with state have them."""
     desk = StreamsDesk(standby_replicas=1)
     threads = [desk.thread("a1", "a"), desk.thread("a2", "a"), desk.thread("b")]
@@ -167,7 +167,7 @@ def test_a_static_member_keeps_its_tasks() -> None:
     assert desk.refused(first.command(first.epoch)) is ErrorCode.FENCED_INSTANCE_ID
 
 
-def test_instance_id_is_free_after_its_member_took_another() -> None:
+def test_instance_id_is_released_when_its_member_rejoins_with_another() -> None:
     desk = StreamsDesk()
     desk.thread("a", instance_id="old")
     desk.thread("a", instance_id="new").leave()
@@ -175,7 +175,7 @@ def test_instance_id_is_free_after_its_member_took_another() -> None:
     assert desk.thread("b", instance_id="old").epoch > 0
 
 
-def test_one_member_can_stop_the_application() -> None:
+def test_one_member_can_request_shutdown_of_the_streams_application() -> None:
     """All members get the status, until the group is empty."""
     desk = StreamsDesk()
     first, second = desk.thread("a"), desk.thread("b")

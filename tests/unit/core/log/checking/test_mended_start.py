@@ -120,7 +120,7 @@ def heal(log: PartitionLog, good: list[Batch]) -> None:
 @pytest.mark.parametrize("is_large", [False, True])
 @pytest.mark.parametrize("is_clean", [False, True])
 @pytest.mark.long
-def test_flipped_bit_costs_one_batch_until_a_copy_replaces_it(
+def test_flipped_bit_makes_one_batch_unreadable_until_it_is_repaired_from_a_replica(
     is_large: bool, is_clean: bool
 ) -> None:
     """After a crash, some fields of a file's last batch cannot be checked, so they stay whole."""
@@ -166,7 +166,9 @@ def test_flipped_bit_costs_one_batch_until_a_copy_replaces_it(
 
 @pytest.mark.long
 @pytest.mark.parametrize("is_large", [False, True])
-def test_short_and_missing_files_keep_their_offsets_and_epochs(is_large: bool) -> None:
+def test_recovery_keeps_the_offsets_and_epochs_of_truncated_or_missing_segments(
+    is_large: bool,
+) -> None:
     """The record of the clean shutdown has them, even if the whole directory is gone."""
     for seed in range(40):
         draws, disk = Random(seed), Disk(is_large=is_large)
@@ -184,7 +186,7 @@ def test_short_and_missing_files_keep_their_offsets_and_epochs(is_large: bool) -
         assert state(log) == before
 
 
-def test_reader_refuses_an_offset_beyond_its_segment_where_gaps_are_allowed() -> None:
+def test_compacted_batch_with_an_offset_beyond_its_segment_is_reported_as_damaged() -> None:
     """The first batch of a compacted file may start late, but not after the end of the file."""
     disk = Disk(is_large=True)
     disk.fill()
@@ -318,7 +320,7 @@ def test_recovery_does_not_mistake_a_record_value_for_a_batch() -> None:
     assert b"real" in bytes(found.view)
 
 
-def test_abort_marker_in_a_hole_exposes_no_aborted_record() -> None:
+def test_abort_marker_in_a_damaged_range_exposes_no_aborted_record() -> None:
     disk = Disk(is_large=False)
     good = disk.fill()
     disk.stop()
@@ -347,7 +349,7 @@ def test_truncation_near_damage_ends_at_the_requested_offset(offset: int) -> Non
         assert all(hole.end <= offset for hole in log.holes)
 
 
-def test_deleting_the_damaged_file_replaces_the_hole_with_an_empty_batch() -> None:
+def test_deleting_a_damaged_file_fills_its_offset_range_with_an_empty_batch() -> None:
     disk = Disk(is_large=False)
     disk.fill()
     disk.flip(FIRST, 70)
@@ -356,7 +358,7 @@ def test_deleting_the_damaged_file_replaces_the_hole_with_an_empty_batch() -> No
     assert (first.record_count, first.next_offset, len(others)) == (0, 2, 31)
 
 
-def test_trailing_garbage_is_moved_to_a_cut_file() -> None:
+def test_trailing_garbage_in_a_segment_is_moved_to_a_separate_file() -> None:
     """It has no offsets, so it makes no hole."""
     disk = Disk(is_large=False)
     disk.fill()

@@ -15,7 +15,7 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import check_crc
 
 
-def test_holes_merge_when_overlapping_and_shrink_when_filled_or_truncated() -> None:
+def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() -> None:
     """The damaged bytes stay until the last offset of their file is filled or has left the log."""
     storage = MemoryStorage()
     for start, end in ((2, 6), (4, 9), (9, 12), (20, 30)):

@@ -22,7 +22,7 @@ TOPIC_ID = UUID("0123456789abcdef0123456789abcdef")
         ("version: 1\n", "x has version 1, but only 0 is known"),
     ],
 )
-def test_unknown_version_is_refused(text: str, reason: str) -> None:
+def test_partition_metadata_with_an_unknown_version_is_rejected(text: str, reason: str) -> None:
     with pytest.raises(UnreadableFile) as caught:
         decode_partition_metadata(text, "x")
     assert str(caught.value) == reason

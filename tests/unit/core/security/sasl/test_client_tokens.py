@@ -60,7 +60,7 @@ def test_scram_client_authenticates_with_the_broker(
         f"r={NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000".encode(),
     ],
 )
-def test_invalid_challenge_gets_no_proof(challenge: bytes) -> None:
+def test_scram_client_rejects_an_invalid_server_challenge(challenge: bytes) -> None:
     """A weak hash would reveal the password, and a long one would take hours."""
     client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
     next(client)

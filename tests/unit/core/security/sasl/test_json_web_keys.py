@@ -43,7 +43,9 @@ def verify(fields: dict[str, Any], algorithm: str, signature: bytes) -> None:
 
 
 @pytest.mark.parametrize(("algorithm", "key"), KEYS)
-def test_only_the_signature_of_the_key_is_accepted(algorithm: str, key: Any) -> None:
+def test_only_a_signature_made_with_the_matching_key_is_accepted(
+    algorithm: str, key: Any
+) -> None:
     """A private key in the set counts as its public key. No other algorithm can use the key."""
     fields, signer = (
         fields_of(key.public_key(), algorithm),

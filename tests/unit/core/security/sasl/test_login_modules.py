@@ -53,7 +53,9 @@ def test_comments_and_escapes_are_those_of_java(options: str, value: str) -> Non
         ('a="secret"; N required;', "one login module only"),
     ],
 )
-def test_error_has_the_cause_and_no_password(options: str, cause: str) -> None:
+def test_jaas_error_gives_the_cause_without_revealing_the_password(
+    options: str, cause: str
+) -> None:
     """Kafka refuses these, too."""
     with pytest.raises(ConfigError, match=cause) as raised:
         login_module(f"M required {options}")
