@@ -105,8 +105,10 @@ schemathesis: $(VENV)/.installed-schemathesis
 windows: $(VENV)/.installed-uv
 	$(PY) -m tools.windows -m "not nightly" $(or $(T),@tests/systems/suite.txt) $(ARGS)
 
+VERSIONS_IGNORE := $(addprefix --ignore=,examples/incidents tests/ablations tests/gate tests/house tests/manual tests/release)
+versions: TIERS = quick,test,long
 versions: $(VENV)/.installed-uv
-	$(PY) -m tools.versions $(ONLY) -- $(or $(T),-n 6 --tier $(TIERS)) $(ARGS)
+	$(PY) -m tools.versions $(ONLY) -- $(or $(T),-n 6 --tier $(TIERS) $(VERSIONS_IGNORE)) $(ARGS)
 
 bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_start

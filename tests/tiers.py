@@ -38,6 +38,8 @@ TIER_OF_MARKER = {
 MARKER_OF_PATH = {
     "examples": "realtime",
     "examples/incidents": "long",
+    "examples/recipes/test_groups.py": "long",
+    "examples/recipes/test_processes.py": "long",
     "tests/ablations": "long",
     "tests/browser": "browser",
     "tests/clients": "realtime",

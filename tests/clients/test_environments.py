@@ -72,12 +72,12 @@ def passes(folder: Path, *arguments: str, **variables: str) -> str:
     ("environment", "tests"),
     [
         ("freezegun", 4),
-        pytest.param("uvloop", 4, marks=[pytest.mark.long, UNIX]),
-        pytest.param("time-machine", 4, marks=pytest.mark.long),
-        pytest.param("mock", 4, marks=pytest.mark.long),
-        pytest.param("gevent", 3, marks=pytest.mark.long),
-        pytest.param("eventlet", 3, marks=pytest.mark.long),
-        pytest.param("fork", 4, marks=[pytest.mark.long, UNIX]),
+        pytest.param("uvloop", 4, marks=UNIX),
+        ("time-machine", 4),
+        ("mock", 4),
+        ("gevent", 3),
+        ("eventlet", 3),
+        pytest.param("fork", 4, marks=UNIX),
     ],
 )
 def test_failover_works_with_patched_time_event_loops_and_fork(
@@ -90,9 +90,7 @@ def test_failover_works_with_patched_time_event_loops_and_fork(
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(
-    "security", ["plaintext", pytest.param("sasl_ssl", marks=pytest.mark.long)]
-)
+@pytest.mark.parametrize("security", ["plaintext", "sasl_ssl"])
 def test_django_reads_the_address_in_its_settings(security: str, tmp_path: Path) -> None:
     """pytest-django imports the settings first, and one producer serves all tests."""
     variables, options = ["KAFKA_SERVERS={addresses}"], ['topics=["orders"]']

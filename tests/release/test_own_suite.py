@@ -29,5 +29,5 @@ OUTDATED = {
 def test_tests_of_the_previous_release_pass(paths: tuple[str, ...], tmp_path: Path) -> None:
     selection = " and ".join(f"not {name}" for name in OUTDATED.get(PREVIOUS, ()))
     archive = recordings("tests.tar.xz")[PREVIOUS]
-    done = run_suite(archive, tmp_path, "--tier", "quick,test", "-k", selection, *paths)
+    done = run_suite(archive, tmp_path, "--tier", "quick,test,long", "-k", selection, *paths)
     assert done.returncode == 0, done.stdout + done.stderr
